@@ -18,11 +18,12 @@ std::optional<ExporterRules> exporter_rules_named(std::string_view names) {
 }  // namespace
 
 AdminAnswer metrics_page(const Registry& metrics, const std::string& query) {
-  constexpr std::string_view kNames = "names=";
-  std::string_view names, rest = query;
+  constexpr std::string_view kNames = "names=", kPartitions = "partitions=";
+  std::string_view names, partitions = "true", rest = query;
   while (!rest.empty()) {
     const std::string_view parameter = rest.substr(0, rest.find('&'));
     if (parameter.starts_with(kNames)) names = parameter.substr(kNames.size());
+    if (parameter.starts_with(kPartitions)) partitions = parameter.substr(kPartitions.size());
     rest.remove_prefix(std::min(parameter.size() + 1, rest.size()));
   }
   const std::optional<ExporterRules> rules = exporter_rules_named(names);
@@ -30,7 +31,10 @@ AdminAnswer metrics_page(const Registry& metrics, const std::string& query) {
     return {
         .status = 400,
         .body = "names must be jmx, strimzi or confluent, or be omitted for the default names\n"};
-  std::string text = metrics.render();
+  if (partitions != "true" && partitions != "false")
+    return {.status = 400, .body = "partitions must be true or false\n"};
+  std::string text = metrics.render(partitions == "true" ? Registry::Detail::with_partitions
+                                                         : Registry::Detail::without_partitions);
   if (rules) text = in_jmx_names(text, *rules);
   return {.status = 200,
           .content_type = "text/plain; version=0.0.4; charset=utf-8",

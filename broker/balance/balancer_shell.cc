@@ -125,7 +125,8 @@ void BalancerShell::advance() {
   const MonoTime now = context_.loop().now();
   BalancerCore::Effects effects = core_->advance(term()->picture, now);
   const bool has_actions = !effects.actions.empty();
-  if (has_actions) measured_at_.reset();
+  // In a large cluster, a survey for each status request would hold up the moves.
+  if (has_actions && cache_time() < Duration::seconds(1)) measured_at_.reset();
   if (effects.job) {
     return jobs_.run(*std::move(effects.job), term()->picture, [this](PlanningOutcome outcome) {
       measured_at_ = context_.loop().now();

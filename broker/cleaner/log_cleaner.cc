@@ -122,9 +122,10 @@ void LogCleaner::look(size_t worker) {
 LogCleaner::Look LogCleaner::look_at_all(const std::set<TopicPartition>& busy, const Failures& failures, Cleaning::Settings cleaning, MonoTime now) {
   Look look;
   std::optional<Candidate> best;
+  for (const auto& [partition, failure] : failures)
+    if (!ports_.directories.logs().find(partition)) look.gone.insert(partition);
   const auto logs = ports_.directories.logs().all();
   for (const PartitionLogPtr& log : *logs) {
-    look.there.insert(look.there.end(), log->partition);
     if (log->health()->offline() || busy.contains(log->partition)) continue;
     // A log that moves to another directory is copied from its beginning on. If tombstones went meanwhile, values that were copied before would stay.
     if (guard_on("H70 e") && ports_.directories.logs().find_future(log->partition)) continue;
@@ -193,7 +194,7 @@ void LogCleaner::on_look(size_t index, Look look) {
   for (const auto& [log, error] : look.unreadable) on_failure(log, error, 0);
   {
     MutexLock lock(mutex_);
-    std::erase_if(failures_, [&](const auto& failed) { return !look.there.contains(failed.first); });
+    std::erase_if(failures_, [&](const auto& failed) { return look.gone.contains(failed.first); });
     report_.dirtiest = look.dirtiest;
     report_.overdue_ms = look.overdue_ms;
     report_.last_run = ports_.loop.now();

@@ -96,7 +96,7 @@ class LogCleaner {
   struct Look {
     std::shared_ptr<Cleaning> cleaning;  // of the dirtiest log that is due
     std::vector<std::pair<PartitionLogPtr, Error>> unreadable;
-    std::set<TopicPartition> there;
+    std::set<TopicPartition> gone;  // logs that have failed and no longer exist
     double dirtiest = 0;
     int64_t overdue_ms = 0;
   };

@@ -6,6 +6,7 @@
 #include "broker/peers/refused_broker.h"
 #include "coord/failover/witness_ring.h"
 #include "protocol/base/log.h"
+#include "protocol/base/timer_grid.h"
 
 namespace quokka {
 namespace {
@@ -88,8 +89,10 @@ void Heartbeats::on_result(BrokerId id, Link& link,
 }
 
 void Heartbeats::plan_check() {
-  const std::optional<MonoTime> planned = detector_.next_check(context_.loop().now());
+  const MonoTime now = context_.loop().now();
+  std::optional<MonoTime> planned = detector_.next_check(now);
   if (!planned) return;
+  planned = std::min(*planned, next_multiple(now, timing_.heartbeat_interval()));
   check_.call_at(*planned, [this, planned = *planned] {
     detector_.set_own_lag(busy_notices_.check(timing_));
     detector_.on_check(planned, context_.loop().now());

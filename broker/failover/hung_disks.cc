@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/base/log.h"
+#include "protocol/base/timer_grid.h"
 
 namespace quokka {
 namespace {
@@ -41,7 +42,8 @@ void HungDiskMonitor::set_timing(FailoverTiming timing) {
 }
 
 void HungDiskMonitor::start() {
-  next_sample_.call_after({hang_time().us / DiskWatch::kSamplesPerHang}, [this] { sample(); });
+  const Duration interval{hang_time().us / DiskWatch::kSamplesPerHang};
+  next_sample_.call_at(next_multiple(ports_.loop.now(), interval), [this] { sample(); });
 }
 
 void HungDiskMonitor::stop() {

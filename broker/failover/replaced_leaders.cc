@@ -86,8 +86,10 @@ void end_leaderships(Services& services, const StoredTopic& topic, Incarnation s
                               state.leader_epoch);
     if (role) replicas.become({*role});
     const PartitionView* known = view->partition(topic.name, index);
-    if (known != nullptr && known->leader_epoch < state.leader_epoch)
-      changed.partitions.emplace_back(state).replicas = known->replicas;
+    if (known == nullptr || known->leader_epoch >= state.leader_epoch) continue;
+    PartitionView newer = state;
+    newer.replicas = known->replicas;
+    changed.partitions.push_back(std::move(newer));
   }
   if (!changed.partitions.empty())
     holder.apply({view->controller(), view->controller_epoch(), view->brokers(), {changed}});

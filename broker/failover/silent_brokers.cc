@@ -71,6 +71,9 @@ void SilentBrokers::unlist_idle_brokers(const ClusterView& view) {
   std::set<BrokerId> idle;
   for (const auto& [id, is_silent] : is_silent_)
     if (is_silent && id != view.controller()) idle.insert(id);
+  if (view.revision() == unlisted_in_ && idle == candidates_) return;
+  unlisted_in_ = view.revision();
+  candidates_ = idle;
   if (!idle.empty()) {
     view.for_each_topic([&idle](const TopicView& topic) {
       for (const PartitionView& partition : topic.partitions) idle.erase(partition.leader);

@@ -29,6 +29,9 @@ class SilentBrokers final : public Subsystem {
   ClientRedirection redirection_;
   std::map<BrokerId, bool> is_silent_;  // of each suspect that has been sent a request
   BrokerClient client_;
+  // The input of the last unlist_idle_brokers(), which walks all partitions of the cluster.
+  uint64_t unlisted_in_ = 0;
+  std::set<BrokerId> candidates_;
 };
 
 }  // namespace quokka

@@ -32,6 +32,13 @@ struct FetchQuery {
 
   // The fetch waits for `bytes_min` until then.
   MonoTime deadline;
+  // An incremental fetch may wait until then instead, while all its partitions are idle and the
+  // client knows their offsets. Any change of a partition brings `deadline` back.
+  MonoTime idle_deadline;
+  // A partition whose leader or leader epoch the follower and this broker disagree about does not
+  // end the wait, because the controller is about to notify one of them. It counts as idle for
+  // the first two seconds.
+  bool waits_for_roles = false;
   // Before this time, a fetch that has only a few records waits for more, even if it has
   // `bytes_min`. It is not after the deadline.
   MonoTime gather_until;

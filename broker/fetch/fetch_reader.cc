@@ -7,12 +7,23 @@
 
 #include "broker/disk/cold_read_pool.h"
 #include "broker/fetch/cold_read_batch.h"
+#include "broker/replica/control_news.h"
 #include "protocol/base/log.h"
+#include "protocol/base/timer_grid.h"
 
 namespace quokka {
 namespace {
 
 constexpr int64_t kGatheredBytesMax = 64 << 10;
+// After this time the follower gets its error, so that it can warn of a lasting disagreement.
+constexpr Duration kRoleWaitMax = Duration::seconds(2);
+
+// True for the errors that end when the controller has notified both the leader and the follower.
+bool is_role_mismatch(ErrorCode error) {
+  return error == ErrorCode::UNKNOWN_TOPIC_ID || error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION ||
+         error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::UNKNOWN_LEADER_EPOCH ||
+         error == ErrorCode::FENCED_LEADER_EPOCH;
+}
 
 // One fetch from its first pass over the partitions to its result. It runs on one event loop. While
 // it waits, only its timer owns it, so neither a partition nor a hung read keeps it alive.
@@ -62,14 +73,21 @@ class FetchOperation final : public PendingFetch,
   bool start_cold_reads();
   void extend_deadline(MonoTime now);
   void end_cold_reads();
-  bool park();
+  bool park(bool is_resting);
   void wake_at(MonoTime when);
   void on_woken();
   void cancel_timer();
   void complete(MonoTime now);
   void update_session();
   bool is_idle(const FetchWish& wish, const FetchedPartition& partition) const;
-  void rest(const FetchWish& wish, const FetchedPartition& partition);
+  bool rest(const FetchWish& wish, const FetchedPartition& partition);
+  bool has_news_for_follower(const FetchedPartition& partition) const;
+  bool rest_all(MonoTime now);
+  bool can_report_late(const FetchWish& wish, const FetchedPartition& partition) const;
+  bool awaits_role(const FetchedPartition& partition) const {
+    return query_.waits_for_roles && is_role_mismatch(partition.read.error);
+  }
+  void look_up_awaited_partitions();
 
   Loop& loop_;
   const PartitionReader& reader_;
@@ -81,12 +99,17 @@ class FetchOperation final : public PendingFetch,
   std::vector<FetchedPartition> partitions_;                // in the order of context_.wishes
   const size_t first_partitions_ = context_.wishes.size();  // the others were idle at first
   bool is_first_pass_ = true;
+  MonoTime idle_deadline_ = on_grid(std::min(query_.idle_deadline, context_.idle_until));
+  std::optional<MonoTime> role_deadline_;  // set when a partition first awaits a role
+  MonoTime resting_until_;                 // the earlier of the two that applies
+  uint64_t news_revision_ = reader_.control_news().revision();  // before the last lookups
   bool may_extend_deadline_ = query_.waits_for_downloads;
   // Between passes it is set exactly while the fetch waits for the pool.
   std::shared_ptr<ColdReadBatch> cold_;
   // Partitions drop a waiter that only they refer to.
   FetchWaiterPtr round_;
   Loop::TimerId timer_ = 0;  // for the cold read timeout if cold_ is set, else for the deadline
+  MonoTime timer_at_;
 };
 
 void FetchOperation::start(std::shared_ptr<FetchRequester> requester) {
@@ -99,7 +122,7 @@ void FetchOperation::start(std::shared_ptr<FetchRequester> requester) {
 }
 
 void FetchOperation::expire() {
-  query_.deadline = loop_.now();
+  query_.deadline = idle_deadline_ = loop_.now();
   may_extend_deadline_ = false;
   on_woken();
 }
@@ -129,10 +152,23 @@ bool FetchOperation::add_woken_partitions() {
   return look_up_new_partitions();
 }
 
+void FetchOperation::look_up_awaited_partitions() {
+  const uint64_t revision = reader_.control_news().revision();
+  if (std::exchange(news_revision_, revision) == revision) return;
+  for (size_t i = 0; i < partitions_.size(); ++i) {
+    if (!awaits_role(partitions_[i])) continue;
+    partitions_[i].replica.reset();  // the controller may have had it replaced
+    reader_.look_up(query_, *requester_, std::span<FetchWish>(context_.wishes).subspan(i, 1),
+                    std::span<FetchedPartition>(partitions_).subspan(i, 1));
+  }
+}
+
 // Reads all partitions, and then completes or waits. `finished` has the results of the cold reads
 // that the previous pass started, if any.
 void FetchOperation::advance(ColdReadBatch* finished) {
+  bool is_resting = false;
   do {
+    if (query_.waits_for_roles) look_up_awaited_partitions();
     if (!add_woken_partitions()) return cancel();
     const MonoTime now = loop_.now();
     const Readiness readiness = read_all(now, finished);
@@ -142,18 +178,61 @@ void FetchOperation::advance(ColdReadBatch* finished) {
       return complete(now);
     }
     if (cold_ && start_cold_reads()) return;
-    if (readiness == Readiness::due || now >= query_.deadline) return complete(now);
+    is_resting = readiness == Readiness::waiting && finished == nullptr && rest_all(now);
+    if (readiness == Readiness::due || (now >= query_.deadline && !is_resting))
+      return complete(now);
     if (readiness == Readiness::gathering) {
       if (finished != nullptr) return complete(now);
       cancel_timer();
       return wake_at(query_.gather_until);
     }
     finished = nullptr;
-  } while (!park());
-  if (timer_ == 0) wake_at(query_.deadline);
+  } while (!park(is_resting));
+  const MonoTime deadline = is_resting ? resting_until_ : query_.deadline;
+  if (timer_ != 0 && timer_at_ != deadline) cancel_timer();
+  if (timer_ == 0) wake_at(deadline);
+}
+
+// Returns true if the fetch has nothing urgent to report, and may wait until its idle deadline. The
+// partitions with nothing at all then leave it, so that one record does not make it read them.
+bool FetchOperation::rest_all(MonoTime now) {
+  const bool awaits_any =
+      std::ranges::any_of(partitions_, [this](const auto& each) { return awaits_role(each); });
+  if (awaits_any && !role_deadline_) role_deadline_ = on_grid(now, kRoleWaitMax);
+  resting_until_ = awaits_any ? std::min(idle_deadline_, *role_deadline_) : idle_deadline_;
+  if (!context_.incremental || resting_until_ <= std::max(now, query_.deadline)) return false;
+  std::vector<bool> is_reported(partitions_.size());
+  for (size_t i = 0; i < partitions_.size(); ++i) {
+    const FetchWish& wish = context_.wishes[i];
+    const FetchedPartition& each = partitions_[i];
+    if (awaits_role(each)) continue;
+    if (!is_idle(wish, each)) return false;
+    is_reported[i] =
+        context_.session->has_reported(wish, each.read.high_watermark, each.read.log_start);
+    if (!is_reported[i] && !can_report_late(wish, each)) return false;
+  }
+  context_.quiet = context_.session;
+  std::vector<FetchWish> wishes;
+  std::vector<FetchedPartition> partitions;
+  for (size_t i = 0; i < partitions_.size(); ++i) {
+    if (is_reported[i] && rest(context_.wishes[i], partitions_[i])) continue;
+    wishes.push_back(std::move(context_.wishes[i]));
+    partitions.push_back(std::move(partitions_[i]));
+  }
+  context_.wishes = std::move(wishes);
+  partitions_ = std::move(partitions);
+  return true;
+}
+
+// The follower of a partition that has never had a record knows all its offsets. That of a tiered
+// partition must still be told that it has caught up, or it could not take over at once.
+bool FetchOperation::can_report_late(const FetchWish& wish,
+                                     const FetchedPartition& partition) const {
+  return wish.fetch_offset == Offset(0) && !partition.replica->config()->remote_storage_enable;
 }
 
 void FetchOperation::wake_at(MonoTime when) {
+  timer_at_ = when;
   timer_ = loop_.call_at(when, [self = shared_from_this()] {
     self->timer_ = 0;
     self->on_woken();
@@ -162,17 +241,22 @@ void FetchOperation::wake_at(MonoTime when) {
 
 // Reads that would block go to cold_.
 FetchOperation::Readiness FetchOperation::read_all(MonoTime now, ColdReadBatch* finished) {
-  FetchPass pass{now, query_.bytes_max, query_.guarantees_progress && query_.bytes_max > 0,
-                 std::exchange(is_first_pass_, false)};
+  FetchPass pass{now, query_.bytes_max, query_.guarantees_progress && query_.bytes_max > 0, false,
+                 context_.quiet_for};
+  const bool is_first_pass = std::exchange(is_first_pass_, false);
   int64_t bytes = 0;
   bool is_due = false, is_loading = false;
   bool can_wait = context_.quiet != nullptr;
   for (size_t i = 0; i < partitions_.size(); ++i) {
     FetchedPartition& partition = partitions_[i];
     PartitionRead& read = partition.read;
+    // The leader has not taken note of a fetch offset that it has rejected.
+    pass.is_first = is_first_pass || awaits_role(partition);
     read = {};
     if (!partition.replica) {
       read.error = partition.lookup_error;
+      can_wait = can_wait || awaits_role(partition);
+      if (awaits_role(partition)) continue;
       // An idle partition that has become unknown was deleted while this fetch waited. A
       // follower may know a new topic before its leader does, and must try again soon.
       is_due =
@@ -181,6 +265,7 @@ FetchOperation::Readiness FetchOperation::read_all(MonoTime now, ColdReadBatch* 
     }
     can_wait = true;
     bytes += read_partition(i, pass, finished);
+    if (awaits_role(partition)) continue;
     is_due = is_due || read.error != ErrorCode::NONE || read.diverging || read.preferred_replica ||
              read.records.has_more;
     is_loading = is_loading || read.records.awaited;
@@ -288,16 +373,21 @@ void FetchOperation::end_cold_reads() {
 }
 
 // Returns false if a partition has changed since it was read.
-bool FetchOperation::park() {
+bool FetchOperation::park(bool is_resting) {
   round_ = std::make_shared<Round>(loop_, weak_from_this());
+  bool awaits_news = false;
   for (size_t i = 0; i < partitions_.size(); ++i) {
     const FetchedPartition& partition = partitions_[i];
+    awaits_news = awaits_news || awaits_role(partition);
+    if (awaits_role(partition)) continue;
     if (partition.replica && !partition.replica->park(round_, query_.isolation, partition.read.end,
                                                       context_.wishes[i].current_leader_epoch))
       return false;
+    if (is_resting && has_news_for_follower(partition)) return false;
     const std::shared_ptr<AwaitedRecords>& awaited = partition.read.records.awaited;
     if (awaited && !awaited->park(round_)) return false;
   }
+  if (awaits_news && !reader_.control_news().park(round_, news_revision_)) return false;
   return !context_.quiet || context_.quiet->wait(round_);
 }
 
@@ -340,25 +430,34 @@ void FetchOperation::update_session() {
   }
 }
 
-// A partition is never idle for a replica outside the ISR, which needs its fetches to rejoin, or
+// A partition is never idle for a replica that needs its fetches to be proposed for the ISR, or
 // for a consumer that may be redirected to its rack at any time.
 bool FetchOperation::is_idle(const FetchWish& wish, const FetchedPartition& partition) const {
   const PartitionRead& read = partition.read;
   if (read.error != ErrorCode::NONE || read.diverging || read.preferred_replica) return false;
   if (read.records.bytes() > 0 || wish.fetch_offset != read.end) return false;
   if (read.high_watermark != read.end || query_.redirects_to_rack) return false;
-  return !query_.is_from_replica() || partition.replica->standing(query_.replica).is_in_sync;
+  return !query_.is_from_replica() || partition.replica->standing(query_.replica).is_in_maximal_isr;
 }
 
-void FetchOperation::rest(const FetchWish& wish, const FetchedPartition& partition) {
+// These changes wake the parked fetches, but Partition::park does not look for them.
+bool FetchOperation::has_news_for_follower(const FetchedPartition& partition) const {
+  const Result<Partition::OffsetView> offsets = partition.replica->offsets(LeaderEpoch(), true);
+  return !offsets || offsets->log_start != partition.read.log_start ||
+         !partition.replica->standing(query_.replica).is_in_maximal_isr;
+}
+
+// Returns false if the partition has changed since it was read.
+bool FetchOperation::rest(const FetchWish& wish, const FetchedPartition& partition) {
   const PartitionRead& read = partition.read;
   auto watch = context_.session->parked_watch(wish);
   if (!watch) {
     watch = context_.session->make_watch(wish);
     if (!partition.replica->park(watch, query_.isolation, read.end, wish.current_leader_epoch))
-      return;
+      return false;
+    if (query_.is_from_replica() && has_news_for_follower(partition)) return false;
   }
-  context_.session->rest(wish, std::move(watch));
+  return context_.session->rest(wish, std::move(watch));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <map>
 
 #include "broker/disk/cold_read_pool.h"
 #include "broker/fetch/batch_boundaries.h"
@@ -20,6 +21,7 @@ struct ScriptedSource final : SegmentSource {
   Offset start_offset(const SourceRead& /*read*/) const override { return start; }
   std::optional<Result<SourceRecords>> try_read(const SourceRead& read) override {
     if (read.partition.name().partition.value < cold_partitions) return std::nullopt;
+    if (before_warm_read) std::exchange(before_warm_read, nullptr)();
     ++reads;
     return SegmentSource::try_read(read);
   }
@@ -34,6 +36,7 @@ struct ScriptedSource final : SegmentSource {
   int cold_partitions = 0;
   ErrorCode error = ErrorCode::NONE;
   std::function<void(const SourceRead&)> before_read;
+  std::function<void()> before_warm_read;  // runs once
   int reads = 0;
 };
 
@@ -42,6 +45,7 @@ struct RecordingRequester final : FetchRequester {
   bool reserve_memory(size_t /*partitions*/) override { return true; }
   void on_fetched(const FetchResult& result) override {
     EXPECT_TRUE(bytes.empty()) << "a fetch completes once";
+    session_id = result.session_id;
     for (const FetchedPartition& partition : result.partitions) {
       bytes.push_back(partition.read.records.bytes());
       errors.push_back(partition.read.error);
@@ -51,6 +55,7 @@ struct RecordingRequester final : FetchRequester {
   void on_failed(ErrorCode /*error*/) override { ADD_FAILURE(); }
 
   std::vector<int64_t> bytes;  // empty until the fetch completes
+  std::optional<int32_t> session_id;
   std::vector<ErrorCode> errors;
   std::vector<std::vector<BatchBoundary>> batches;
 };
@@ -65,7 +70,7 @@ class FetchReaderTest : public ::testing::Test {
     update.brokers = {BrokerView{kOne, {}, std::nullopt}};
     update.topics.push_back({kPartition.topic, on_.topic_id, std::vector<PartitionView>(2)});
     for (const int32_t index : {0, 1}) {
-      update.topics[0].partitions[static_cast<size_t>(index)].index = PartitionIndex(index);
+      update.topics[0].partitions.edit(static_cast<size_t>(index)).index = PartitionIndex(index);
       ASSERT_EQ(on_.become(kOne, 0, {kOne}, true, index), ErrorCode::NONE);
       for (int i = 0; i < 3; ++i) append(index);
     }
@@ -124,7 +129,7 @@ TEST_F(FetchReaderTest, AnUnknownPartitionEndsOnlyTheWaitOfAFollower) {
   ClusterUpdate update;
   update.brokers = view_.get()->brokers();
   update.topics = {*view_.get()->topic(kPartition.topic)};
-  update.topics[0].partitions[1].leader = kLeaderDuringDelete;
+  update.topics[0].partitions.edit(1).leader = kLeaderDuringDelete;
   view_.apply(update);
   ASSERT_EQ(on_.become(kOne, 1, {kOne, testing::kTwo}, true, 0), ErrorCode::NONE);
   query_.deadline = on_.loop.now() + Duration::seconds(10);
@@ -134,6 +139,122 @@ TEST_F(FetchReaderTest, AnUnknownPartitionEndsOnlyTheWaitOfAFollower) {
   EXPECT_EQ(fetch(3)->errors,
             (std::vector{ErrorCode::NONE, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION}));
   on_.loop.advance(Duration::seconds(10));
+}
+
+// Broker 2 is in the ISRs, has all records, and fetches in a session.
+class IdleFollowerTest : public FetchReaderTest {
+ protected:
+  static constexpr Duration kWait = Duration::millis(500), kIdleWait = Duration::seconds(15);
+
+  void SetUp() override {
+    FetchReaderTest::SetUp();
+    for (const int32_t index : {0, 1})
+      ASSERT_EQ(on_.become(kOne, 1, {kOne, testing::kTwo}, false, index), ErrorCode::NONE);
+    query_.replica = testing::kTwo;
+    query_.isolation = Isolation::log_end;
+    query_.waits_for_roles = true;
+    const auto first = fetch_next({{0, 3}, {1, 3}});
+    on_.loop.advance(kWait);
+    session_id_ = first->session_id.value();
+  }
+
+  // Names the partitions whose fetch offsets have changed.
+  std::shared_ptr<RecordingRequester> fetch_next(const std::map<int32_t, int64_t>& offsets = {}) {
+    FetchSessions::Request wanted{session_id_, session_epoch_++, false, true, {}, {}};
+    for (const auto& [index, offset] : offsets) {
+      FetchWish& wish = wanted.wishes.emplace_back();
+      wish.topic = std::make_shared<const std::string>(kPartition.topic);
+      wish.partition = PartitionIndex(index);
+      wish.current_leader_epoch = leader_epoch_;
+      wish.fetch_offset = Offset(offset);
+      wish.partition_bytes_max = 1 << 20;
+    }
+    query_.deadline = on_.loop.now() + kWait;
+    query_.idle_deadline = on_.loop.now() + kIdleWait;
+    auto requester = std::make_shared<RecordingRequester>();
+    pending_ = reader_.fetch(on_.loop, std::move(wanted), query_, requester);
+    return requester;
+  }
+  Duration time_to_complete(const std::shared_ptr<RecordingRequester>& requester) {
+    const MonoTime began = on_.loop.now();
+    on_.loop.run_ready();
+    while (!requester->session_id) on_.loop.advance(Duration::millis(100));
+    return on_.loop.now() - began;
+  }
+  void append_in_new_epoch(int32_t index) {
+    ASSERT_TRUE(append_one(*on_.partition(index), {to_append(batch_of({})), LeaderEpoch(1)}));
+  }
+
+  int32_t session_id_ = 0, session_epoch_ = 0;
+  LeaderEpoch leader_epoch_;
+};
+
+TEST_F(IdleFollowerTest, EachPartitionIsReadOncePerIdleWait) {
+  EXPECT_EQ(time_to_complete(fetch_next()), Duration{kIdleWait.us - kWait.us})
+      << "the last read was at the start";
+  source_->reads = 0;
+  EXPECT_EQ(time_to_complete(fetch_next()), kIdleWait);
+  EXPECT_EQ(source_->reads, 2);
+}
+
+TEST_F(IdleFollowerTest, ARecordEndsTheWaitAtOnceAndReadsNoOtherPartition) {
+  time_to_complete(fetch_next());
+  const auto requester = fetch_next();
+  on_.loop.advance(Duration::seconds(5));
+  append_in_new_epoch(1);
+  EXPECT_EQ(time_to_complete(requester), Duration());
+  EXPECT_EQ(requester->bytes, Sizes{batch_});
+}
+
+TEST_F(IdleFollowerTest, ANewHighWatermarkIsReportedWithinTheOrdinaryWait) {
+  append_in_new_epoch(0);
+  EXPECT_EQ(time_to_complete(fetch_next()), Duration());
+  EXPECT_EQ(time_to_complete(fetch_next({{0, 4}})), kWait);
+  EXPECT_GT(time_to_complete(fetch_next()), kWait);
+}
+
+TEST_F(IdleFollowerTest, ANewLogStartOffsetIsReportedWithinTheOrdinaryWait) {
+  const auto requester = fetch_next();
+  ASSERT_TRUE(on_.partition(0)->delete_records(Offset(2)));
+  EXPECT_EQ(time_to_complete(requester), kWait);
+}
+
+TEST_F(IdleFollowerTest, ALogStartOffsetThatRisesBetweenTheReadAndTheWaitIsReported) {
+  // The leader's new epoch leaves the session without a watch on the first partition.
+  ASSERT_EQ(on_.become(kOne, 2, {kOne, testing::kTwo}, false, 0), ErrorCode::NONE);
+  source_->before_warm_read = [this] { ASSERT_TRUE(on_.partition(0)->delete_records(Offset(2))); };
+  EXPECT_EQ(time_to_complete(fetch_next()), kWait);
+}
+
+TEST_F(IdleFollowerTest, AFollowerOutsideTheIsrGetsTheOrdinaryWait) {
+  ASSERT_EQ(on_.become(kOne, 2, {kOne}, false, 0), ErrorCode::NONE);
+  EXPECT_EQ(time_to_complete(fetch_next()), kWait);
+}
+
+TEST_F(IdleFollowerTest, AFollowerThatKnowsALeaderEpochFirstIsServedWhenTheLeaderLearnsOfIt) {
+  leader_epoch_ = LeaderEpoch(2);
+  const auto requester = fetch_next({{0, 3}});
+  on_.loop.advance(Duration::seconds(1));
+  ASSERT_FALSE(requester->session_id);
+  ASSERT_EQ(on_.become(kOne, 2, {kOne, testing::kTwo}, false, 0), ErrorCode::NONE);
+  on_.loop.run_ready();
+  EXPECT_EQ(on_.partition(0)->holders(Offset(3)).size(), 1U) << "the leader has its fetch offset";
+  ASSERT_TRUE(append_one(*on_.partition(0), {to_append(batch_of({})), LeaderEpoch(2)}));
+  EXPECT_EQ(time_to_complete(requester), Duration());
+  EXPECT_EQ(requester->bytes, Sizes{batch_});
+}
+
+TEST_F(IdleFollowerTest, ARoleThatDoesNotComeIsReportedAtTheDeadline) {
+  leader_epoch_ = LeaderEpoch(2);
+  const auto requester = fetch_next({{0, 3}});
+  EXPECT_EQ(time_to_complete(requester), Duration::seconds(2));
+  EXPECT_EQ(requester->errors, std::vector{ErrorCode::UNKNOWN_LEADER_EPOCH});
+}
+
+TEST_F(IdleFollowerTest, TheFollowersNextRequestEndsTheWait) {
+  const auto requester = fetch_next();
+  pending_.lock()->expire();
+  EXPECT_TRUE(requester->session_id);
 }
 
 TEST_F(FetchReaderTest, AWarmFetchCompletesAtOnce) {

@@ -109,15 +109,22 @@ std::shared_ptr<FetchSession::Watch> FetchSession::parked_watch(const FetchWish&
 
 std::shared_ptr<FetchSession::Watch> FetchSession::make_watch(const FetchWish& wish) const { return news_->make_watch(key_of(wish)); }
 
-void FetchSession::rest(const FetchWish& wish, std::shared_ptr<Watch> watch) {
+bool FetchSession::rest(const FetchWish& wish, std::shared_ptr<Watch> watch) {
   MutexLock lock(mutex_);
   const auto found = entries_.find(key_of(wish));
-  if (found == entries_.end()) return;
+  if (found == entries_.end()) return false;
   Entry& entry = *found->second;
   entry.watch = std::move(watch);
-  if (entry.is_quiet || entry.watch->is_woken()) return;
+  if (entry.is_quiet || entry.watch->is_woken()) return entry.is_quiet;
   entry.is_quiet = true;
   quiet_.splice(quiet_.end(), order_, found->second);
+  return true;
+}
+
+bool FetchSession::has_reported(const FetchWish& wish, Offset high_watermark, Offset log_start) const {
+  MutexLock lock(mutex_);
+  const auto found = entries_.find(key_of(wish));
+  return found != entries_.end() && found->second->high_watermark == high_watermark && found->second->log_start == log_start;
 }
 
 std::vector<FetchWish> FetchSession::wishes() const {
@@ -185,6 +192,12 @@ bool FetchSessions::make_room(const Request& request, MonoTime now) {
   return has_room(wanted);
 }
 
+// A look costs some microseconds for each partition, which this keeps to a small share of a CPU.
+Duration FetchSessions::time_between_looks(const FetchSession& session) const {
+  const int64_t scaled_ms = session.privileged_ ? std::min<int64_t>(2 * static_cast<int64_t>(session.cached_size_), 120'000) : 0;
+  return scaled_ms > 10'000 ? std::max(settings_.quiet_max, Duration::millis(scaled_ms)) : settings_.quiet_max;
+}
+
 FetchSessionPtr FetchSessions::create(const Request& request, MonoTime now) {
   if (!can_be_kept(request.wishes)) return nullptr;
   const auto id = static_cast<int32_t>(random_.next() & 0x7fffffff);
@@ -195,6 +208,7 @@ FetchSessionPtr FetchSessions::create(const Request& request, MonoTime now) {
     if (id == 0 || sessions_.contains(id) || !make_room(request, now)) return nullptr;
     session->last_used_ = session->looked_at_all_ = now;
     session->cached_size_ = request.wishes.size();
+    session->between_looks_ = settings_.quiet_max;
     partitions_ += request.wishes.size();
     sessions_.emplace(id, session);
     by_last_use_.emplace(std::pair(now, id), id);
@@ -213,28 +227,34 @@ void FetchSessions::remove(int32_t id) {
 }
 
 // Finds the session and takes its next epoch, so that of two requests with one epoch only the first goes on.
-FetchSessionPtr FetchSessions::advance(const Request& request, MonoTime now, bool& looks_at_all, ErrorCode& error) {
+FetchSessionPtr FetchSessions::advance(const Request& request, MonoTime now, bool& looks_at_all, FetchContext& context) {
   MutexLock lock(mutex_);
   const auto found = sessions_.find(request.session_id);
   if (found == sessions_.end()) {
-    error = ErrorCode::FETCH_SESSION_ID_NOT_FOUND;
+    context.error = ErrorCode::FETCH_SESSION_ID_NOT_FOUND;
     return nullptr;
   }
   FetchSessionPtr session = found->second;
   if (session->epoch_ != request.session_epoch) {
-    error = ErrorCode::INVALID_FETCH_SESSION_EPOCH;
+    context.error = ErrorCode::INVALID_FETCH_SESSION_EPOCH;
     return nullptr;
   }
   if (session->uses_topic_ids_ != request.uses_topic_ids) {
-    error = ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR;
+    context.error = ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR;
     return nullptr;
   }
   by_last_use_.erase({session->last_used_, session->id()});
   session->epoch_ = next_epoch(session->epoch_);
   session->last_used_ = now;
   by_last_use_.emplace(std::pair(now, session->id()), session->id());
-  looks_at_all = now - session->looked_at_all_ >= settings_.quiet_max;
-  if (looks_at_all) session->looked_at_all_ = now;
+  looks_at_all = now - session->looked_at_all_ >= session->between_looks_;
+  if (looks_at_all) {
+    session->looked_at_all_ = now;
+    session->between_looks_ = time_between_looks(*session);
+  }
+  const bool is_large = session->between_looks_ > settings_.quiet_max;
+  context.idle_until = (is_large ? now : session->looked_at_all_) + settings_.idle_max;
+  context.quiet_for = session->looked_at_all_ + (is_large ? session->between_looks_ : Duration()) + settings_.idle_max - now;
   return session;
 }
 
@@ -257,11 +277,12 @@ FetchContext FetchSessions::open(Request request, MonoTime now) {
       remove(request.session_id);
     }
     if (request.session_epoch == kNewSession) context.session = create(request, now);
+    if (context.session) context.quiet_for = settings_.idle_max;
     context.wishes = std::move(request.wishes);
     return context;
   }
   bool looks_at_all = false;
-  FetchSessionPtr session = advance(request, now, looks_at_all, context.error);
+  FetchSessionPtr session = advance(request, now, looks_at_all, context);
   if (!session) return context;
   if (!can_be_kept(request.wishes) || !grow(*session, session->count_new(request.wishes))) {
     MutexLock lock(mutex_);

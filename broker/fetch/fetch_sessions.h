@@ -3,7 +3,7 @@
 //
 // In a large fetch session most partitions are quiet: the client has read all committed records, and no new ones come. A quiet partition is not
 // looked at until it wakes its Watch, so that a fetch costs what its active partitions cost. Every few seconds a session looks at all of its
-// partitions: when records come, the leader goes by the time at which a follower was last known to have all of them.
+// partitions, so that the leader learns that a follower still fetches them, and clients learn of the log start offsets that retention has raised.
 #pragma once
 
 #include <atomic>
@@ -57,6 +57,8 @@ struct FetchContext {
   bool incremental = false;           // only partitions with news are sent
   std::vector<FetchWish> wishes;      // in the order in which they are to be served, without those of quiet partitions
   std::shared_ptr<IdlePartitions> quiet;  // null if there are none
+  MonoTime idle_until{};                  // an incremental fetch of only quiet partitions may wait until then
+  Duration quiet_for{};                   // the longest time until the next look at all partitions
 };
 
 class FetchSessions {
@@ -67,6 +69,7 @@ class FetchSessions {
     // Of all sessions together: some 300 bytes each, and at most as many again for its name.
     size_t partitions_max = 500'000;
     Duration quiet_max = Duration::seconds(10);  // then every partition of a session is looked at
+    Duration idle_max = Duration::seconds(15);   // the longest time between two such looks while a follower's fetch waits
   };
   FetchSessions(Settings settings, Random& random) : settings_(settings), random_(random) {}
 
@@ -89,8 +92,9 @@ class FetchSessions {
   const Settings& settings() const { return settings_; }
 
  private:
+  Duration time_between_looks(const FetchSession& session) const;
   FetchSessionPtr create(const Request& request, MonoTime now) EXCLUDES(mutex_);
-  FetchSessionPtr advance(const Request& request, MonoTime now, bool& looks_at_all, ErrorCode& error) EXCLUDES(mutex_);
+  FetchSessionPtr advance(const Request& request, MonoTime now, bool& looks_at_all, FetchContext& context) EXCLUDES(mutex_);
   void remove(int32_t id) REQUIRES(mutex_);
   bool has_room(size_t partitions) const REQUIRES(mutex_);
   bool make_room(const Request& request, MonoTime now) REQUIRES(mutex_);
@@ -127,8 +131,10 @@ class FetchSession final : public IdlePartitions {
   // Returns the watch that is parked at the partition of this wish, or nullptr. The partition wakes it at its next change.
   std::shared_ptr<Watch> parked_watch(const FetchWish& wish) const;
   std::shared_ptr<Watch> make_watch(const FetchWish& wish) const;
-  // The partition is quiet from here on, unless its watch was woken since it was parked.
-  void rest(const FetchWish& wish, std::shared_ptr<Watch> watch);
+  // The partition is quiet from here on, unless its watch was woken since it was parked. Returns whether it is quiet.
+  bool rest(const FetchWish& wish, std::shared_ptr<Watch> watch);
+  // Returns true if an earlier response has reported these offsets of the partition.
+  bool has_reported(const FetchWish& wish, Offset high_watermark, Offset log_start) const;
 
   // Keeps what was told and answers, wish by wish, whether it must be sent. Partitions with records go to the end of the order, so that none starves.
   std::vector<bool> note(const std::vector<FetchWish>& wishes, const std::vector<FetchNews>& news, bool incremental);
@@ -158,6 +164,7 @@ class FetchSession final : public IdlePartitions {
   int32_t epoch_ = 1;  // expected next
   MonoTime last_used_{0};
   MonoTime looked_at_all_{0};
+  Duration between_looks_;  // set at each look
   size_t cached_size_ = 0;
 
   mutable Mutex mutex_;

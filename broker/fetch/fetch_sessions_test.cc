@@ -54,6 +54,22 @@ TEST_F(FetchSessionsTest, AnErrorIsSentUntilItEnds) {
   EXPECT_EQ(first.session->note(first.wishes, {news(3)}, true), std::vector<bool>{true});
 }
 
+TEST_F(FetchSessionsTest, ALargeSessionOfAFollowerIsLookedAtLessOften) {
+  std::vector<FetchWish> wishes;
+  for (int32_t index = 0; index < 30'000; ++index) wishes.push_back(wish("a", index));
+  const FetchSessionPtr session = open(0, 0, wishes, {}, false, true).session;
+  now_ = now_ + Duration::seconds(10);
+  EXPECT_EQ(open(session->id(), 1, {}).quiet_for, Duration::seconds(75));
+  ASSERT_TRUE(session->rest(wishes[0], session->make_watch(wishes[0])));
+  now_ = now_ + Duration::seconds(45);
+  const FetchContext later = open(session->id(), 2, {});
+  EXPECT_EQ(later.wishes.size(), wishes.size() - 1);
+  EXPECT_EQ(later.quiet_for, Duration::seconds(30));
+  EXPECT_EQ(later.idle_until, now_ + Duration::seconds(15));
+  now_ = now_ + Duration::seconds(15);
+  EXPECT_EQ(open(session->id(), 3, {}).wishes.size(), wishes.size());
+}
+
 TEST_F(FetchSessionsTest, WrongEpochLeavesTheSessionUsable) {
   const int32_t id = open(0, 0, {wish("a", 0)}).session->id();
   EXPECT_EQ(open(id, 5, {}).error, ErrorCode::INVALID_FETCH_SESSION_EPOCH);

@@ -57,9 +57,12 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   read.last_fetched_epoch = wish.last_fetched_epoch;
   read.leader_only = query.leader_only;
   if (query.is_from_replica() && pass.is_first) {
-    read.follower =
-        Leader::FollowerFetch{query.replica, query.replica_epoch, wish.fetch_offset,
-                              wish.follower_log_start, view_.get()->is_live(query.replica)};
+    read.follower = Leader::FollowerFetch{query.replica,
+                                          query.replica_epoch,
+                                          wish.fetch_offset,
+                                          wish.follower_log_start,
+                                          view_.get()->is_live(query.replica),
+                                          pass.quiet_for};
   }
   if (query.knows_diverging_epochs) read.copier = query.replica;
   read.copier_log_start = wish.follower_log_start;
@@ -94,6 +97,8 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   }
   return SourceRead{partition, read, *std::move(snapshot), query.into_memory, query.lists_batches};
 }
+
+ControlNews& PartitionReader::control_news() const { return replicas_.control_news(); }
 
 // The last source is not asked for its start: it has the rest, down to the log start offset.
 RecordSource& PartitionReader::source_of(const SourceRead& read) const {

@@ -10,6 +10,7 @@
 
 namespace quokka {
 
+class ControlNews;
 class ReplicaTable;
 class ReplicationThrottle;
 class ViewHolder;
@@ -22,6 +23,7 @@ struct FetchPass {
   // Only the first pass reports a follower's position to the leader. While the fetch waits, a newer
   // request of that follower may report a newer one.
   bool is_first = true;
+  Duration quiet_for{};  // see FetchContext
 };
 
 // Finds the replica of a partition, decides whether and how far a client may read it, and selects
@@ -44,6 +46,7 @@ class PartitionReader {
   std::optional<SourceRead> plan(const FetchQuery& query, const FetchPass& pass,
                                  const FetchWish& wish, Partition& partition,
                                  PartitionRead& result) const;
+  ControlNews& control_news() const;
   RecordSource& source_of(const SourceRead& read) const;
   // Counts records that are sent to a follower against the replication throttle.
   void on_replicated(const FetchWish& wish, const PartitionRead& read, MonoTime now) const;

@@ -65,12 +65,14 @@ void answer(CallPtr call, const DescribeClusterRequest& request, const Parts& pa
   for (const BrokerView& broker : view->brokers()) {
     const Endpoint* endpoint = broker.endpoint(call->peer().listener);
     if (endpoint == nullptr) continue;
+    if (broker.id == view->controller()) response.controller_id = broker.id;
+    // A diagnosis asks every broker, so these lists would grow with the square of the cluster.
+    if (request.explain_alone && problems != nullptr) continue;
     auto& entry = brokers.emplace_back();
     entry.broker_id = broker.id;
     entry.host = endpoint->host;
     entry.port = endpoint->port;
     if (broker.rack) entry.rack = *broker.rack;
-    if (broker.id == view->controller()) response.controller_id = broker.id;
   }
   response.cluster_id = parts.identity.cluster_id;
   response.brokers = brokers;

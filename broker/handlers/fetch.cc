@@ -27,6 +27,7 @@
 #include "broker/request/scratch_pool.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"
+#include "protocol/base/timer_grid.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/records/conversion.h"
 
@@ -223,6 +224,11 @@ FetchQuery FetchCall::query() {
   terms.guarantees_progress = version_ >= 3;
   terms.into_memory = version_ < kFirstOfMagic2;
   terms.deadline = loop_.now() + Duration::millis(std::max(0, from.max_wait_ms));
+  if (is_follower_ && from.idle_wait_ms > 0) {
+    terms.waits_for_roles = true;
+    if (terms.bytes_min <= 1) terms.deadline = on_grid(loop_.now(), Duration::millis(std::max(0, from.max_wait_ms)));
+    if (from.idle_wait_ms > from.max_wait_ms) terms.idle_deadline = loop_.now() + Duration::millis(from.idle_wait_ms);
+  }
   terms.replica = replica_;
   terms.knows_diverging_epochs = version_ >= kFirstOfDivergingEpoch;
   if (version_ >= kFirstOfReplicaState) terms.replica_epoch = from.replica_state.replica_epoch;

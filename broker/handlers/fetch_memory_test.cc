@@ -209,7 +209,8 @@ TEST_F(FetchMemoryTest, DeletingAnIdleTopicEndsAWaitingPoll) {
   const CallUnderTest call = poll();
   ClusterUpdate without_topics;
   without_topics.topics = {*broker_.node.view.get()->topic(kTopics[0])};
-  for (PartitionView& each : without_topics.topics[0].partitions) each.leader = kLeaderDuringDelete;
+  auto& deleted = without_topics.topics[0].partitions;
+  for (size_t i = 0; i < deleted.size(); ++i) deleted.edit(i).leader = kLeaderDuringDelete;
   without_topics.brokers = {{BrokerId(1), {}, {}}};
   broker_.node.view.apply(without_topics);
   replica(0, 0)->stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);

@@ -41,9 +41,11 @@ TEST_F(PrivateApisTest, AHeartbeatWaitsUntilItsTimeOrTheStop) {
   const CallUnderTest first = send(heartbeat_);
   cluster_.loop.advance(Duration::millis(249));
   EXPECT_FALSE(first.outcome().is_done());
-  const CallUnderTest second = send(heartbeat_);
+  const CallUnderTest of_another_witness = send(heartbeat_);
   cluster_.loop.advance(Duration::millis(1));
   EXPECT_FALSE(first.answer<PeerHeartbeatResponse>()->response.is_stopping);
+  EXPECT_TRUE(of_another_witness.outcome().is_done()) << "one wake-up serves both";
+  const CallUnderTest second = send(heartbeat_);
   responder_.announce_stop();
   EXPECT_TRUE(second.answer<PeerHeartbeatResponse>()->response.is_stopping);
   EXPECT_TRUE(send(heartbeat_).answer<PeerHeartbeatResponse>()->response.is_stopping);

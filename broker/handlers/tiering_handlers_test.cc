@@ -102,13 +102,12 @@ class TieringHandlersTest : public testing::Test {
 TEST_F(TieringHandlersTest, EnablingNeedsAllBrokersAndAConfiguredStore) {
   znodes::Broker plain, tiered;
   plain.is_quokka = tiered.is_quokka = tiered.has_tiering = true;
-  broker_.tiering_gate.on_registrations(
-      {{"1", encode(tiered)}, {"2", encode(plain)}, {"3", encode(znodes::Broker())}});
+  broker_.tiering_gate.on_registrations({{"1", tiered}, {"2", plain}, {"3", znodes::Broker()}});
   const auto names_both = testing::ContainsRegex(": broker 2 has .*; broker 3 runs Apache Kafka");
   EXPECT_THAT(create_tiered(), names_both);
   EXPECT_THAT(alter(kTopic, "t", {{kEnable, kSet, "true"}}), names_both);
 
-  broker_.tiering_gate.on_registrations({{"1", encode(tiered)}});
+  broker_.tiering_gate.on_registrations({{"1", tiered}});
   tiering_.of_store.error = Error{ErrorCode::NETWORK_EXCEPTION, "timeout"};
   EXPECT_EQ(alter(kTopic, "t", {{kEnable, kSet, "true"}}), "");
   tiering_.of_store.error = invalid_config("no such bucket");

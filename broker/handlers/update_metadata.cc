@@ -98,7 +98,8 @@ std::set<std::string> drop_unlisted_topics(const ClusterView& view, ClusterUpdat
   view.for_each_topic([&](const TopicView& topic) {
     if (listed.contains(topic.name)) return;
     unlisted.insert(topic.name);
-    for (PartitionView& partition : update.topics.emplace_back(topic).partitions) partition.leader = kLeaderDuringDelete;
+    auto& partitions = update.topics.emplace_back(topic).partitions;
+    for (size_t i = 0; i < partitions.size(); ++i) partitions.edit(i).leader = kLeaderDuringDelete;
   });
   return unlisted;
 }

@@ -8,7 +8,11 @@ namespace quokka {
 
 void DiskMonitor::tick() {
   if (context_.is_stopping()) return;
-  if (!sampling_.is_due(context_.loop().now()) || is_sampling_.exchange(true)) return;
+  const MonoTime now = context_.loop().now();
+  if (now < next_sample_ || !sampling_.is_due(now) || is_sampling_.exchange(true)) return;
+  // A sample visits every log, so it is taken less often if there are very many.
+  const auto logs = context_.services().get<LogDirectories>().logs().all();
+  next_sample_ = now + Duration::micros(kPausePerLogUs * std::ssize(*logs));
   context_.pool().run([this] {
     sample();
     is_sampling_ = false;

@@ -28,10 +28,13 @@ class DiskMonitor {
   void collect(MetricSink& sink) const;
 
  private:
+  static constexpr int64_t kPausePerLogUs = 300;
+
   void sample() EXCLUDES(mutex_);
 
   NodeContext& context_;
   TickInterval sampling_{Duration::seconds(5)};
+  MonoTime next_sample_;
   std::atomic<bool> is_sampling_{false};
   std::map<std::string, DiskTrend> trends_;  // Only the running sample uses it.
 

@@ -27,7 +27,7 @@ class CoordinatorTopicTest : public testing::Test {
     ClusterUpdate update;
     update.brokers = {{BrokerId(1), {}, {}}};
     TopicView topic = *view_.get()->topic("t");
-    for (PartitionView& each : topic.partitions) each.leader = kLeaderDuringDelete;
+    for (size_t i = 0; i < topic.partitions.size(); ++i) topic.partitions.edit(i).leader = kLeaderDuringDelete;
     update.topics = {topic};
     view_.apply(update);
     topic_.on_view();

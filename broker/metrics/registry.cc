@@ -245,10 +245,10 @@ void Registry::gauge(const std::string& family, const std::string& name, const L
   s.read = std::make_shared<std::function<double()>>(std::move(read));
 }
 
-uint64_t Registry::collect(Collector collector) {
+uint64_t Registry::collect(Collector collector, Detail detail) {
   MutexLock lock(mutex_);
   uint64_t id = next_collector_++;
-  collectors_.emplace(id, std::make_shared<Collector>(std::move(collector)));
+  collectors_.emplace(id, std::pair(std::make_shared<Collector>(std::move(collector)), detail));
   return id;
 }
 
@@ -308,7 +308,7 @@ void Registry::describe(const std::string& family, std::string help) {
   help_[family] = std::move(help);
 }
 
-std::string Registry::render() const {
+std::string Registry::render(Detail detail) const {
   // What is read by callbacks is called without the lock, which their owners may hold while they register or remove series.
   struct Sample {
     std::string family, labels;
@@ -322,7 +322,8 @@ std::string Registry::render() const {
   {
     MutexLock lock(mutex_);
     described = help_;
-    for (const auto& [id, collector] : collectors_) collectors.push_back(collector);
+    for (const auto& [id, collector] : collectors_)
+      if (collector.second <= detail) collectors.push_back(collector.first);
     for (const auto& [family, all] : families_) {
       bool meters = false, timings = false;
       for (const auto& [text, s] : all) {

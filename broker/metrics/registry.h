@@ -118,7 +118,8 @@ class Registry {
   // `read` runs at every scrape, on the admin endpoint's thread.
   void gauge(const std::string& family, const std::string& name, const Labels& labels, std::function<double()> read);
   // The same for many series at once. Returns a number for remove_collector.
-  uint64_t collect(Collector collector);
+  enum class Detail { without_partitions, with_partitions };
+  uint64_t collect(Collector collector, Detail detail = Detail::without_partitions);
   // Sets the # HELP text of a family that family_help.cc does not list: one sentence without a full stop.
   void describe(const std::string& family, std::string help);
   // A render under way may still call it: end what renders first.
@@ -131,7 +132,7 @@ class Registry {
   // To be called about every second: moves rates and windows along.
   void tick(MonoTime now);
   // Prometheus text exposition format 0.0.4.
-  std::string render() const;
+  std::string render(Detail detail = Detail::with_partitions) const;
 
  private:
   struct Series;
@@ -139,7 +140,7 @@ class Registry {
 
   mutable Mutex mutex_;
   std::map<std::string, std::map<std::string, std::unique_ptr<Series>>> families_ GUARDED_BY(mutex_);  // family, then label text
-  std::map<uint64_t, std::shared_ptr<Collector>> collectors_ GUARDED_BY(mutex_);
+  std::map<uint64_t, std::pair<std::shared_ptr<Collector>, Detail>> collectors_ GUARDED_BY(mutex_);
   std::map<std::string, std::string> help_ GUARDED_BY(mutex_);  // by family
   uint64_t next_collector_ GUARDED_BY(mutex_) = 1;
   MonoTime rates_due_ GUARDED_BY(mutex_){};

@@ -69,6 +69,8 @@ void Connection::drain() {
   is_muted_ = false;
   left_over_.clear();
   if (waits_for_admission() != nullptr) drop_waiting();
+  // An idle follower's fetch can wait for longer than the broker waits for its connections.
+  if (std::exchange(has_parked_follower_, false)) tell_parked(Departure::next_request);
   pump();
 }
 
@@ -160,7 +162,8 @@ void Connection::on_readable() {
 size_t Connection::scratch_allowed() {
   // Bytes behind a request that waits for admission stay in memory, so few are read.
   if (!lane_.server.budget->exhausted()) return lane_.admitted == nullptr ? Lane::kScratchBytes : kTightReadBytes;
-  if (in_frame() || order_.size() > 0) return 0;
+  // A follower must be able to end its waiting fetch, because the requests that hold the memory may be waiting for its next one.
+  if (in_frame() || (order_.size() > 0 && !has_parked_follower_)) return 0;
   return kTightReadBytes;
 }
 
@@ -456,7 +459,7 @@ void Connection::on_parked(const std::shared_ptr<Exchange>& exchange) {
   if (state_.is_closed()) return Exchange::tell(exchange, Departure::closed);
   if (peer_closed_at_) return Exchange::tell(exchange, Departure::half_closed);
   if (!exchange->follower) return;
-  if (order_.waiting() > 0) return Exchange::tell(exchange, Departure::next_request);
+  if (order_.waiting() > 0 || !state_.reads_requests()) return Exchange::tell(exchange, Departure::next_request);
   has_parked_follower_ = true;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/net/connection.h"
+#include "protocol/base/timer_grid.h"
 
 namespace quokka {
 namespace {
@@ -24,7 +25,7 @@ Lane::~Lane() = default;
 
 void Lane::start(const ServedKeys* first) {
   admitted = first;
-  loop.call_after(sweep_interval_, [this] { sweep(); });
+  loop.call_at(on_grid(loop.now(), sweep_interval_), [this] { sweep(); });
 }
 
 void Lane::admit_all() {
@@ -70,7 +71,7 @@ void Lane::sweep() {
   requests_waiting.store(requests, std::memory_order_relaxed);
   responses_waiting.store(responses, std::memory_order_relaxed);
   server.budget->nudge();
-  loop.call_after(sweep_interval_, [this] { sweep(); });
+  loop.call_at(on_grid(loop.now(), sweep_interval_), [this] { sweep(); });
 }
 
 void Lane::drain_listener(const std::string& name, Duration deadline) {

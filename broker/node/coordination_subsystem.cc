@@ -4,6 +4,7 @@
 #include "coord/registration/broker_id.h"
 #include "coord/registration/cluster_admission.h"
 #include "coord/registration/cluster_setup.h"
+#include "coord/registration/registered_brokers.h"
 #include "coord/session/connect_string.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
@@ -197,13 +198,17 @@ void CoordinationSubsystem::register_broker(StepDone done) {
     log_info("Registered as broker {} with broker epoch {}", identity_.id, epoch);
     all_.on_registered();
   });
-  registered_brokers_ = std::make_unique<RegisteredBrokers>(*session_, consumer_protocol_offered_);
-  registered_brokers_->start();
   kafka4_support_ = std::make_unique<Kafka4Support>(
       *session_, context_.view(),
       [this](std::string obstacle) { kafka4_gate_.set_obstacle(std::move(obstacle)); });
-  kafka4_support_->set_observer(std::bind_front(&TieringGate::on_registrations, &tiering_gate_));
-  kafka4_support_->start();
+  registration_watch_ = std::make_unique<RegistrationWatch>(
+      *session_, [this, brokers = RegisteredBrokers(consumer_protocol_offered_)](
+                     const Registrations& registrations) mutable {
+        brokers.on_registrations(registrations);
+        tiering_gate_.on_registrations(registrations);
+        kafka4_support_->on_registrations(registrations);
+      });
+  registration_watch_->start();
   registration_->start([done = std::move(done)](Result<BrokerEpoch> epoch) mutable {
     done(epoch ? Status() : Status(epoch.error()));
   });
@@ -211,6 +216,7 @@ void CoordinationSubsystem::register_broker(StepDone done) {
 
 void CoordinationSubsystem::tick() {
   metrics_->tick();
+  if (registration_watch_) registration_watch_->tick();
   update_kafka4_gate();
 }
 
@@ -232,7 +238,7 @@ void CoordinationSubsystem::close(Task done) {
   if (!session_) return done();
   registration_.reset();
   features_.reset();
-  registered_brokers_.reset();
+  registration_watch_.reset();
   kafka4_support_.reset();
   session_->close(std::move(done));
 }

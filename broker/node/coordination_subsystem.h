@@ -13,7 +13,7 @@
 #include "broker/subsystem/node_context.h"
 #include "coord/registration/broker_registration.h"
 #include "coord/registration/kafka4_support.h"
-#include "coord/registration/registered_brokers.h"
+#include "coord/registration/registration_watch.h"
 #include "coord/registration/tiering_gate.h"
 
 namespace quokka {
@@ -77,8 +77,8 @@ class CoordinationSubsystem final : public Subsystem {
   std::unique_ptr<ZookeeperMetrics> metrics_;
   std::unique_ptr<BrokerRegistration> registration_;
   std::unique_ptr<FeatureEpoch> features_;
-  std::unique_ptr<RegisteredBrokers> registered_brokers_;
   std::unique_ptr<Kafka4Support> kafka4_support_;
+  std::unique_ptr<RegistrationWatch> registration_watch_;
   bool features_known_ = false;
   StepDone on_features_known_;
 };

@@ -23,6 +23,7 @@
 #include "broker/queues/share_state_subsystem.h"
 #include "broker/queues/share_subsystem.h"
 #include "broker/remote/tiering_subsystem.h"
+#include "protocol/base/timer_grid.h"
 
 namespace quokka {
 namespace {
@@ -132,7 +133,8 @@ void Node::run_start(StepDone started) {
 void Node::tick() {
   context_->metrics().tick(context_->loop().now());
   subsystems_->tick();
-  context_->loop().call_after(Duration::seconds(1), [this] { tick(); });
+  Loop& loop = context_->loop();
+  loop.call_at(on_grid(loop.now(), Duration::seconds(1)), [this] { tick(); });
 }
 
 void Node::stop(Task stopped) {

@@ -91,9 +91,10 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
   context.metrics().collect([this](MetricSink& sink) {
     throttles_.collect(sink, context_.loop().now());
     replicas_.collect(sink);
-    partition_metrics_.collect(sink);
     fetchers_.collect(sink, context_.loop().now());
   });
+  context.metrics().collect([this](MetricSink& sink) { partition_metrics_.collect(sink); },
+                            Registry::Detail::with_partitions);
 }
 
 void ReplicationSubsystem::tick() {

@@ -16,6 +16,8 @@ FetchSessions::Settings fetch_session_settings(const BrokerConfig& config) {
   // A follower must not appear to lag only because its session skipped idle partitions.
   settings.quiet_max =
       std::min(settings.quiet_max, Duration::millis(config.replica_lag_time_max_ms / 3));
+  settings.idle_max =
+      std::min(settings.idle_max, Duration::millis(config.replica_lag_time_max_ms / 2));
   return settings;
 }
 

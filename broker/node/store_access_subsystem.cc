@@ -27,9 +27,12 @@ void StoreAccessSubsystem::tick() {
 }
 
 // The controller knows that a partition is tiered only from the reports of its replicas.
-void StoreAccessSubsystem::reconfigure_topic(const std::string&,
+// It then sends this broker the states of all its partitions, so other brokers must not notify it.
+void StoreAccessSubsystem::reconfigure_topic(const std::string& topic,
                                              const znodes::ConfigMap& overrides) {
-  if (overrides.contains("remote.storage.enable")) has_topic_changed_ = true;
+  if (overrides.contains("remote.storage.enable") &&
+      !context_.services().get<LogDirectories>().logs().partitions_of(topic).empty())
+    has_topic_changed_ = true;
 }
 
 bool StoreAccessSubsystem::has_tiered_replica() const {

@@ -25,7 +25,7 @@ class BrokerClientTest : public ::testing::Test {
     update.brokers = {{kSecond, {{"PLAINTEXT", "b", 9092, 0}}, {}},
                       {kThird, {{"PLAINTEXT", "c", 9092, 0}}, {}}};
     update.topics = {{"orders", {}, std::vector<PartitionView>(1)}};
-    update.topics[0].partitions[0].leader = broker;
+    update.topics[0].partitions.edit(0).leader = broker;
     view_.apply(update);
   }
   void suspect_second() {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/request/reply.h"
+#include "protocol/base/timer_grid.h"
 #include "protocol/messages/peer_heartbeat.h"
 
 namespace quokka {
@@ -19,7 +20,9 @@ void HeartbeatResponder::respond_after(Duration wait, CallPtr call) {
     waiting_.emplace(number, std::move(call));
   }
   if (is_stopping || wait.us <= 0) return respond(number);
-  loop.call_after(std::min(wait, kWaitMax), [this, number] { respond(number); });
+  // All witnesses get their responses at the same instants.
+  loop.call_at(next_multiple(loop.now(), std::min(wait, kWaitMax)),
+               [this, number] { respond(number); });
 }
 
 void HeartbeatResponder::respond(uint64_t number) {

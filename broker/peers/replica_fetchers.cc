@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <optional>
 #include <set>
-#include <unordered_map>
 #include <utility>
 
 #include "broker/peers/discarded_offsets.h"
 #include "broker/peers/disk_wait.h"
 #include "broker/peers/fetch_retry.h"
+#include "broker/peers/follower_session.h"
 #include "broker/peers/leader_offsets.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/quota/byte_rate.h"
@@ -31,6 +31,7 @@ constexpr Duration kRegistrationPause = Duration::millis(100);
 constexpr Duration kWaitAfterRecordsMax = Duration::millis(20);
 constexpr Duration kFullDiskPause = Duration::seconds(2);  // a follower on a full disk still fetches, to follow the leader's log start offset
 constexpr Duration kQuietMax = Duration::seconds(5);  // then every partition is looked at, since retention may have moved the start of its log
+constexpr Duration kQuietPerPartition = Duration::millis(2);  // lengthens that time for very many partitions
 
 }  // namespace
 
@@ -72,7 +73,7 @@ class ReplicaFetchers::Fetcher {
   void remove(const TopicPartition& name) {
     const auto found = partitions_.find(name);
     if (found == partitions_.end()) return;
-    if (found->second.in_session) forgotten_.emplace(name, found->second.partition->topic_id());
+    if (found->second.in_session) session_.forget(name, found->second.partition->topic_id());
     partitions_.erase(found);
     changed_.erase(name);
     wake();
@@ -134,9 +135,7 @@ class ReplicaFetchers::Fetcher {
 
   // The next request is a full fetch, which makes the leader close the session `to_close`.
   void end_session(int32_t to_close = 0) {
-    session_id_ = to_close;
-    session_epoch_ = 0;
-    forgotten_.clear();
+    session_.end(to_close);
     for (auto& [name, followed] : partitions_) followed.in_session = false;
     look_at_all_at_ = {};
   }
@@ -156,6 +155,8 @@ class ReplicaFetchers::Fetcher {
   void on_disk_done(DiskWait::Round round);
   bool waits_for_disk();
   Duration wait_max() const;
+  bool is_interruptible() const;
+  Duration idle_wait(Duration wait_max) const;
   void rest(Followed& followed, Duration duration) {
     followed.resting_until = loop_.now() + duration;
     wake_at(followed.resting_until);
@@ -189,16 +190,15 @@ class ReplicaFetchers::Fetcher {
   std::set<TopicPartition> changed_;
   MonoTime look_at_all_at_;
   int32_t settled_for_ = 0;                                 // the number of fetchers for which all partitions are known to be this one's
-  std::set<std::pair<TopicPartition, TopicId>> forgotten_;  // to be told to the session; a topic may be there twice, deleted and created anew
-  std::unordered_map<TopicId, std::string> topic_names_;
-  int32_t session_id_ = 0;
-  int32_t session_epoch_ = 0;
+  FollowerSession session_;
   DiscardedOffsets discarded_;
   DiskWait disk_wait_;
   // The disks that are appending a response, each with the partitions (and their turns) that were left out of later ones.
   std::map<const void*, std::vector<std::pair<TopicPartition, uint64_t>>> blocked_disks_;
   bool in_flight_ = false;
   bool may_interrupt_ = false;    // the fetch in flight may wait for long, and has not been interrupted yet
+  bool is_idle_wait_ = false;     // the leader may hold that fetch for longer than replica.fetch.wait.max.ms
+  bool is_reconnecting_ = false;  // that fetch fails because this fetcher has closed the connection
   bool has_link_failed_ = false;  // the last fetch got no response
   bool waking_ = false;
   bool holds_back_ = false;  // a partition was left out of the last request by the throttle
@@ -208,12 +208,6 @@ class ReplicaFetchers::Fetcher {
   MonoTime timer_at_;
   Mutex rate_mutex_;
   ByteRate responses_ GUARDED_BY(rate_mutex_){6, Duration::seconds(5)};
-
-  // Memory of the request under way.
-  std::vector<FetchRequest::FetchTopic> topics_;
-  std::vector<std::vector<FetchRequest::FetchTopic::FetchPartition>> topic_partitions_;
-  std::vector<FetchRequest::ForgottenTopic> forgotten_topics_;
-  std::vector<PartitionIndex> forgotten_indexes_;
 };
 
 // Called while no request is under way. A truncation must end before another fetcher goes on: it would cut off what that one has copied by then.
@@ -230,7 +224,7 @@ void ReplicaFetchers::Fetcher::pass_on_partitions() {
       ++at;
       continue;
     }
-    if (followed.in_session) forgotten_.emplace(name, followed.partition->topic_id());
+    if (followed.in_session) session_.forget(name, followed.partition->topic_id());
     next->post([next, name = name, moved = std::move(followed)]() mutable { next->take_over(name, std::move(moved)); });
     changed_.erase(name);
     at = partitions_.erase(at);
@@ -251,7 +245,7 @@ void ReplicaFetchers::Fetcher::take_over(const TopicPartition& name, Followed fo
 
 void ReplicaFetchers::Fetcher::change_all_when_due(MonoTime now) {
   if (now < look_at_all_at_) return;
-  look_at_all_at_ = now + kQuietMax;
+  look_at_all_at_ = now + std::max(kQuietMax, Duration{kQuietPerPartition.us * std::ssize(partitions_)});
   for (const auto& [name, followed] : partitions_) changed_.insert(changed_.end(), name);
 }
 
@@ -287,17 +281,27 @@ Duration ReplicaFetchers::Fetcher::wait_max() const {
   return std::min(wait, Duration::millis(std::max<int64_t>(10, 2 * fetchers)));
 }
 
+bool ReplicaFetchers::Fetcher::is_interruptible() const {
+  const ClusterViewPtr view = ports_.view.get();
+  const BrokerView* leader = view->broker(source_);
+  return leader != nullptr && leader->has_heartbeats;
+}
+
+// The wait is long if the session has all partitions as they are, so that only the leader or a call of wake() can bring a change. It leaves half of
+// the timeout for the response, so that a lost connection is noticed as early as with short waits.
+Duration ReplicaFetchers::Fetcher::idle_wait(Duration wait_max) const {
+  if (!is_interruptible()) return {};
+  const bool is_settled = changed_.empty() && !reports_progress_ && !disk_wait_.has_unfinished();
+  return is_settled ? Duration{settings_.link.request_timeout.us / 2} : wait_max;
+}
+
 // Names what changed since the session's last request; false if there is nothing to fetch now.
 bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
   const MonoTime now = loop_.now();
-  if (session_epoch_ == 0) topic_names_.clear();  // all are named anew
-  topics_.clear();
-  topic_partitions_.clear();
-  forgotten_topics_.clear();
+  session_.begin_request();
   change_all_when_due(now);
   bool any = changed_.size() < partitions_.size();
   holds_back_ = reports_progress_ = false;
-  const std::string* topic = nullptr;
   for (auto at = changed_.begin(); at != changed_.end();) {
     const auto found = partitions_.find(*at);
     const TopicPartition& name = found->first;
@@ -305,7 +309,7 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
     const std::optional<FetchFrom> from = fetch_from(name, followed, now);
     followed.begun = followed.begun || from.has_value();
     if (!from) {
-      if (followed.in_session) forgotten_.emplace(name, followed.partition->topic_id());
+      if (followed.in_session) session_.forget(name, followed.partition->topic_id());
       followed.in_session = false;
       ++at;
       continue;
@@ -316,39 +320,24 @@ bool ReplicaFetchers::Fetcher::collect_wishes(FetchRequest& request) {
     const bool paused = is_paused(followed, *from), was_paused = std::exchange(followed.sent_paused, paused);
     const bool same = followed.in_session && paused == was_paused && followed.sent.offset == from->offset && followed.sent.leader_epoch == from->leader_epoch &&
                       followed.sent.last_fetched_epoch == from->last_fetched_epoch && followed.sent.log_start == from->log_start;
-    forgotten_.erase({name, followed.partition->topic_id()});
-    if (!guard_on("H28 d")) std::erase_if(forgotten_, [&gone = name](const auto& each) { return each.first == gone; });
+    session_.keep(name, followed.partition->topic_id());
     reports_progress_ = reports_progress_ || (followed.answered && from->offset > followed.sent.offset);
     followed.in_session = true;
     followed.sent = *from;
     if (same) continue;
-    if (topic == nullptr || *topic != name.topic) {
-      topic = &name.topic;
-      topics_.push_back({name.topic, followed.partition->topic_id(), {}});
-      topic_partitions_.emplace_back();
-      if (by_id_) topic_names_[followed.partition->topic_id()] = name.topic;
-    }
-    FetchRequest::FetchTopic::FetchPartition wish;
+    FollowerSession::Entry wish;
     wish.partition = name.partition;
     wish.current_leader_epoch = from->leader_epoch;
     wish.fetch_offset = from->offset;
     wish.last_fetched_epoch = from->last_fetched_epoch;
     wish.log_start_offset = from->log_start;
     wish.partition_max_bytes = paused ? 1 : settings_.partition_bytes_max;
-    topic_partitions_.back().push_back(wish);
+    session_.add(name, followed.partition->topic_id(), wish);
   }
-  for (size_t i = 0; i < topics_.size(); ++i) topics_[i].partitions = topic_partitions_[i];
-  forgotten_indexes_.clear();
-  forgotten_indexes_.reserve(forgotten_.size());
-  for (const auto& [name, id] : forgotten_) {
-    forgotten_indexes_.push_back(name.partition);
-    forgotten_topics_.push_back({name.topic, id, Array<PartitionIndex>(&forgotten_indexes_.back(), 1)});
-    // A session can outlive any number of topics.
-    const auto next = partitions_.lower_bound({name.topic, PartitionIndex(0)});
-    if (next == partitions_.end() || next->first.topic != name.topic) topic_names_.erase(id);
-  }
-  request.topics = topics_;
-  request.forgotten_topics_data = forgotten_topics_;
+  session_.fill(request, [this](const std::string& topic) {
+    const auto next = partitions_.lower_bound({topic, PartitionIndex(0)});
+    return next != partitions_.end() && next->first.topic == topic;
+  });
   return any;
 }
 
@@ -370,7 +359,7 @@ void ReplicaFetchers::Fetcher::fetch() {
     return wake_at(loop_.now() + decision.rest);
   }
   link_retry_.on_served();
-  if (discarded_.are_needed_by(partitions_)) end_session(session_id_);
+  if (discarded_.are_needed_by(partitions_)) end_session(session_.id());
   FetchRequest request;
   if (!collect_wishes(request)) {
     if (holds_back_) wake_at(loop_.now() + std::min(settings_.backoff, ports_.throttle.retry_interval_max()));
@@ -386,12 +375,12 @@ void ReplicaFetchers::Fetcher::fetch() {
   request.max_wait_ms = static_cast<int32_t>(wait_max().to_millis());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
-  request.session_id = session_id_;
-  request.session_epoch = session_epoch_;
+  request.idle_wait_ms = static_cast<int32_t>(idle_wait(Duration::millis(request.max_wait_ms)).to_millis());
+  is_idle_wait_ = request.idle_wait_ms > request.max_wait_ms;
   in_flight_ = true;
-  may_interrupt_ = request.max_wait_ms > kWaitAfterRecordsMax.to_millis();
+  may_interrupt_ = is_idle_wait_ || request.max_wait_ms > kWaitAfterRecordsMax.to_millis();
   send<FetchResponse>(*connection, request, version, scope_.bind([this](Result<Answer<FetchResponse>> answer) { on_fetched(std::move(answer)); }));
-  forgotten_.clear();  // told now; a failed request ends the session anyway
+  session_.on_sent();
   discarded_.clear();
 }
 
@@ -400,9 +389,9 @@ void ReplicaFetchers::Fetcher::fetch() {
 void ReplicaFetchers::Fetcher::interrupt_fetch() {
   if (!std::exchange(may_interrupt_, false)) return;
   ClientConnection* connection = link_.to(source_);
-  const ClusterViewPtr view = ports_.view.get();
-  const BrokerView* leader = view->broker(source_);
-  if (connection == nullptr || leader == nullptr || !leader->has_heartbeats) return;
+  if (connection == nullptr || (!is_idle_wait_ && !is_interruptible())) return;
+  is_reconnecting_ = is_idle_wait_ && connection->is_expiring();
+  if (is_reconnecting_) return link_.drop("connecting again because the login expires");
   FetchRequest request;
   request.replica_id = settings_.self;
   send<FetchResponse>(*connection, request, kFetchVersionOfNames, [](const Result<Answer<FetchResponse>>&) {});
@@ -411,9 +400,9 @@ void ReplicaFetchers::Fetcher::interrupt_fetch() {
 void ReplicaFetchers::Fetcher::on_topic(const FetchResponse::FetchableTopicResponse& topic, AppendsByDisk& appends) {
   TopicPartition name{std::string(topic.topic), {}};
   if (name.topic.empty()) {
-    const auto known = topic_names_.find(topic.topic_id);
-    if (known == topic_names_.end()) return;
-    name.topic = known->second;
+    const std::string* known = session_.topic_name(topic.topic_id);
+    if (known == nullptr) return;
+    name.topic = *known;
   }
   for (const Response& data : topic.partitions) {
     name.partition = data.partition_index;
@@ -427,6 +416,10 @@ void ReplicaFetchers::Fetcher::on_topic(const FetchResponse::FetchableTopicRespo
 
 void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) {
   in_flight_ = false;
+  if (std::exchange(is_reconnecting_, false) && !answer) {
+    end_session(session_.id());
+    return wake();
+  }
   const bool had_link_failed = std::exchange(has_link_failed_, !answer);
   const ErrorCode error = answer ? answer->message.error_code : answer.code();
   if (error != ErrorCode::NONE) {
@@ -447,13 +440,7 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
   }
   const auto kept = std::make_shared<const Answer<FetchResponse>>(*std::move(answer));
   const FetchResponse& response = kept->message;
-  if (session_epoch_ == 0) {
-    session_id_ = response.session_id;
-    session_epoch_ = session_id_ == 0 ? 0 : 1;
-    if (session_id_ == 0) end_session();
-  } else {
-    session_epoch_ = session_epoch_ == INT32_MAX ? 1 : session_epoch_ + 1;
-  }
+  if (!session_.on_response(response.session_id)) end_session();
   AppendsByDisk appends;
   for (const auto& topic : response.responses) on_topic(topic, appends);
   for (auto& [disk, of_disk] : appends) append(kept, disk, std::move(of_disk));

@@ -4,7 +4,7 @@
 // others; so is one that is throttled and not in sync, while the rate is above the limit (KIP-73).
 //
 // A partition must not wait for the end of an idle fetch that was sent without it. The fetcher then sends an empty fetch behind that one, and a Quokka
-// leader responds to both at once.
+// leader responds to both at once. Such a leader may therefore hold a fetch for many seconds while all its partitions are idle.
 #pragma once
 
 #include <atomic>

@@ -273,6 +273,28 @@ TEST_F(ReplicaFetchersTest, NeitherAShortFetchNorOneFromKafkaIsInterrupted) {
   EXPECT_EQ(leader_.unanswered(), 1u);
 }
 
+TEST_F(ReplicaFetchersTest, OnlyALeaderThatCanBeInterruptedMayHoldAnIdleFetch) {
+  follow(3, {0, 1});
+  EXPECT_EQ(expect().idle_wait_ms, 0);
+  know_leader(true, true);
+  answer({{.index = 0}, {.index = 1}});
+  EXPECT_EQ(expect().idle_wait_ms, 15'000);
+  EXPECT_EQ(expect().max_wait_ms, 500);
+  answer({{.index = 0, .records = leader_batches(0, 1, 3)}});
+  EXPECT_EQ(expect().idle_wait_ms, 20) << "the high watermark is still to come";
+  answer({{.index = 1, .error = ErrorCode::KAFKA_STORAGE_ERROR}});
+  EXPECT_EQ(expect().idle_wait_ms, 500) << "a partition is left out";
+}
+
+TEST_F(ReplicaFetchersTest, AnIdleFetchIsInterruptedEvenIfKafkaHasBecomeTheController) {
+  know_leader(true, true);
+  follow(3, {0});
+  ASSERT_GT(expect().idle_wait_ms, 0);
+  know_leader(true, false);
+  follow(3, {1});
+  EXPECT_EQ(leader_.unanswered(), 2u);
+}
+
 TEST_F(ReplicaFetchersTest, TheEndOfEachRestInterruptsAnIdleFetch) {
   know_leader(true, true);
   follow(3, {0, 1, 2});

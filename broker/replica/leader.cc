@@ -125,8 +125,16 @@ Leader::Effects Leader::on_full_replicas(FullReplicas full, MonoTime now) {
   return {adjust_isr(), advance_high_watermark(now)};
 }
 
+// The lag of a follower whose fetch session skips this partition counts from the first new record, and not from its last reported fetch.
+void Leader::credit_quiet_followers(MonoTime now) {
+  for (auto& [id, follower] : followers_)
+    if (follower.log_end == log_end_ && in_maximal_isr(id))
+      follower.last_caught_up = std::max(follower.last_caught_up, std::min(follower.quiet_until, now));
+}
+
 Leader::Effects Leader::on_appended(Offset log_end, MonoTime now) {
   QUOKKA_CHECK_GE(log_end, log_end_);
+  if (log_end > log_end_) credit_quiet_followers(now);
   log_end_ = log_end;
   return {adjust_isr(), advance_high_watermark(now)};
 }
@@ -153,6 +161,7 @@ Leader::Effects Leader::on_follower_fetch(const FollowerFetch& fetch, MonoTime n
   if (!guard_on("H17 e") || fetch.broker_epoch.value >= 0 || follower.refused_until != MonoTime{}) follower.broker_epoch = fetch.broker_epoch;
   follower.leader_end_at_last_fetch = log_end_;
   follower.last_fetch = now;
+  follower.quiet_until = now + fetch.quiet_for;
   follower.live = fetch.live;
 
   Effects effects;

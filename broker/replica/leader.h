@@ -93,6 +93,7 @@ class Leader {
     Offset fetch_offset;
     Offset log_start;  // of the follower's log
     bool live = true;  // registered, as far as this broker was told
+    Duration quiet_for{};  // for this long, the follower's further fetches are not reported unless the log grows
   };
   Effects on_follower_fetch(const FollowerFetch& fetch, MonoTime now);
   // `answer` is set exactly with `done`.
@@ -142,6 +143,8 @@ class Leader {
   };
   std::vector<Absent> absent() const;
   int32_t effective_min_isr() const;
+  // True if the replica is in the ISR, or if its addition is in flight.
+  bool in_maximal_isr(BrokerId id) const;
   bool has_proposal_in_flight() const { return pending_.has_value(); }
 
  private:
@@ -155,6 +158,7 @@ class Leader {
     bool live = true;
     MonoTime refused_until;          // the controller does not take it now: it shuts down, or began another life
     std::optional<MonoTime> absent_since{};  // while it is not in the in-sync set
+    MonoTime quiet_until{};
   };
 
   // How long a replica that the controller refused is left alone, unless it begins another life before.
@@ -164,7 +168,7 @@ class Leader {
     return (follower.live || !guard_on("H16 b")) && now >= follower.refused_until && !(is_fuller(id) && has_enough_replicas());
   }
   bool in_isr(BrokerId id) const;
-  bool in_maximal_isr(BrokerId id) const;
+  void credit_quiet_followers(MonoTime now);
   void note_absent(MonoTime now);
   bool is_caught_up(const Follower& follower, MonoTime now) const;
   bool may_have_died(const Follower& follower, MonoTime now) const;

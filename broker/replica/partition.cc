@@ -150,6 +150,7 @@ bool Partition::end_deferral_if(const std::function<bool(const RoleState&)>& is_
     collect(leading_->on_full_replicas(deferred_full_, surroundings_.clock.now()), after);
   }
   perform(std::move(after));
+  surroundings_.control_news.publish();
   return true;
 }
 
@@ -684,6 +685,9 @@ void Partition::on_isr_written(const IsrProposal& proposal, ProposalOutcome outc
                                  surroundings_.clock.wall_now()};
     collect(leading_->on_isr_written(proposal, outcome, answer, before.now), after);
     update_purge_limit();
+    // A replica that has left the ISR, or has not joined it, is proposed at its next fetch. So its fetch session must not skip the partition.
+    const auto is_outside = [&leader = *leading_](BrokerId id) { return !leader.in_maximal_isr(id); };
+    if (std::ranges::any_of(before.isr, is_outside) || std::ranges::any_of(proposal.isr, is_outside)) parked_.release_followers(after.released);
     collect_acks(after);  // min.insync.replicas may be met, or no longer
     if (!std::ranges::is_permutation(before.isr, leading_->committed().isr))
       changes.push_back(describe_isr_change(name_, surroundings_.self, before, *leading_, surroundings_.replica_lag_max));
@@ -708,7 +712,7 @@ void Partition::on_tick() {
 Partition::Standing Partition::standing(BrokerId replica) const {
   StateLock lock(*log_->mutex);
   const auto names_it = [replica](const std::vector<BrokerId>& ids) { return std::find(ids.begin(), ids.end(), replica) != ids.end(); };
-  return {leading_ && names_it(leading_->committed().isr), names_it(adding_)};
+  return {leading_ && names_it(leading_->committed().isr), names_it(adding_), leading_ && leading_->in_maximal_isr(replica)};
 }
 
 Partition::State Partition::state() const {

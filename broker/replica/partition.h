@@ -19,6 +19,7 @@
 #include "broker/producer/hand_over.h"
 #include "broker/producer/refused_batches.h"
 #include "broker/replica/ack_hold.h"
+#include "broker/replica/control_news.h"
 #include "broker/replica/follower.h"
 #include "broker/replica/held_acks.h"
 #include "broker/replica/isr_meters.h"
@@ -75,6 +76,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     LostRegistrations lost_registrations{};
     StateChangeLog state_changes{clock};
     AckHold ack_hold{};
+    ControlNews control_news{};
   };
   // A produce's answer: NONE when enough replicas have it.
   using OnCommitted = AckCallback;
@@ -111,6 +113,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   struct Standing {
     bool is_in_sync = false;  // false unless this broker leads
     bool is_adding = false;   // a reassignment adds the replica
+    bool is_in_maximal_isr = false;  // in sync, or its addition is in flight
   };
   Standing standing(BrokerId replica) const EXCLUDES(*log_->mutex);
   // The registered brokers, ascending, as this broker was told last.

@@ -351,6 +351,7 @@ std::vector<ReplicaTable::RoleChange> ReplicaTable::apply_postponed_roles() {
   const std::map<TopicPartition, RoleChange> postponed = postponed_roles_;
   for (const auto& [name, change] : postponed)
     if (apply_role(find(name.topic, name.partition), change) == ErrorCode::NONE && !is_role_postponed(name)) applied.push_back(change);
+  if (!applied.empty()) surroundings_.control_news.publish();
   return applied;
 }
 
@@ -389,6 +390,7 @@ std::vector<ErrorCode> ReplicaTable::become(const std::vector<RoleChange>& chang
     if (!is_late(change)) registration_ = change.registration.value;
     errors.push_back(become_one(change));
   }
+  surroundings_.control_news.publish();
   return errors;
 }
 
@@ -401,6 +403,7 @@ void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
       if (partition && state.leader == surroundings_.self) partition->on_full_replicas(state.full_replicas);
     }
   }
+  surroundings_.control_news.publish();
 }
 
 ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log, bool was_away) {
@@ -485,9 +488,8 @@ ErrorCode ReplicaTable::move(const TopicPartition& name, const std::string& dire
 }
 
 void ReplicaTable::reconfigure(const std::string& topic, const LogConfigPtr& config) {
-  for (const PartitionPtr& partition : all()) {
-    if (partition->name().topic == topic) partition->set_config(config);
-  }
+  for (const PartitionIndex index : surroundings_.directories.logs().partitions_of(topic))
+    if (const PartitionPtr partition = find(topic, index)) partition->set_config(config);
 }
 
 void ReplicaTable::on_directory_offline(const std::vector<TopicPartition>& partitions) {

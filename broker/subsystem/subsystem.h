@@ -10,6 +10,7 @@
 #include "protocol/base/function.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "protocol/base/timer_grid.h"
 
 namespace quokka {
 
@@ -87,9 +88,9 @@ class TickInterval {
  public:
   explicit TickInterval(Duration interval) : interval_(interval) {}
 
-  // Returns true at most once per interval.
+  // Returns true once per interval. A tick may come slightly early.
   bool is_due(MonoTime now) {
-    if (now - last_ < interval_) return false;
+    if (now - last_ + kTimerGrid < interval_) return false;
     last_ = now;
     return true;
   }

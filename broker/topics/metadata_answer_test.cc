@@ -32,7 +32,7 @@ ClusterViewPtr sample_view() {
   TopicView orders{"orders", kOrders, {}};
   orders.partitions = {partition(0, 1, {BrokerId(1), BrokerId(3)}, {BrokerId(1)}), partition(1, 2, {BrokerId(2)}, {BrokerId(2)}),
                        partition(2, 9, {BrokerId(9), BrokerId(1)}, {BrokerId(9)}), partition(3, 1, {BrokerId(1), BrokerId(9)}, {BrokerId(1)})};
-  orders.partitions[3].offline_replicas = {BrokerId(9)};
+  orders.partitions.edit(3).offline_replicas = {BrokerId(9)};
   TopicView groups{"__consumer_offsets", TopicId{3, 3}, {partition(0, 1, {BrokerId(1)}, {BrokerId(1)})}};
   update.topics = {orders, groups};
   update.brokers[2].is_suspected = true;

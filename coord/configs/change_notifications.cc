@@ -91,8 +91,10 @@ void ChangeNotifications::on_children(const std::vector<std::string>& children) 
     size_t waiting = 0;
     int64_t last = -1;
     bool is_incomplete = false;
+    std::vector<std::string> children;  // not in the callbacks, of which each notification has a copy
   };
   auto batch = std::make_shared<Batch>();
+  batch->children = children;
   batch->last = last_handled_;
   for (const std::string& child : children) {
     const std::optional<int64_t> number = znodes::sequence_number(child, prefix_);
@@ -100,9 +102,9 @@ void ChangeNotifications::on_children(const std::vector<std::string>& children) 
     batch->last = std::max(batch->last, *number);
     ++batch->waiting;
   }
-  const auto finish = [this, children](Batch& whole) {
+  const auto finish = [this](Batch& whole) {
     if (whole.is_incomplete) reload_();
-    purge(children);
+    purge(whole.children);
     hand_over(std::move(whole.changes), whole.last);
   };
   if (batch->waiting == 0) return finish(*batch);

@@ -16,6 +16,7 @@ Effects ControllerCore::handle(const ControllerEvent& event) {
                      reassignments_.is_at_rest() && repairs_.empty(),
                  "the event before has not ended");
     unclean_.clear();
+    may_postpone_metadata_ = false;
     suspected_.forget_reports();
   }
   return std::visit([this](const auto& each) { return on(each); }, event);
@@ -201,6 +202,7 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
   const LiveBroker* known = picture_.broker(event.broker);
   if (known == nullptr || known->epoch != event.broker_epoch) return next();
   outbox_.on_leader_responded(event.broker);
+  may_postpone_metadata_ = event.may_postpone_metadata;
   for (const auto& [tp, answer] : event.partitions) {
     if (picture_.partition(tp) == nullptr) continue;
     eligible_.on_log(tp.topic, answer.log);
@@ -364,6 +366,7 @@ Effects ControllerCore::on(const PartitionStatesRepaired& event) {
 Effects ControllerCore::on(const AlterPartitionRequested& event) {
   const AlterIsrRequest& request = event.request;
   alter_answer_.emplace();
+  may_postpone_metadata_ = event.may_postpone_metadata;
   const LiveBroker* known = picture_.broker(request.broker);
   if (known == nullptr || known->epoch != request.broker_epoch) {
     alter_answer_->error = ErrorCode::STALE_BROKER_EPOCH;
@@ -415,6 +418,11 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
     alter_answer_->partitions.push_back(std::move(answer));
   }
   if (effects.has_writes()) return effects;
+  return next();
+}
+
+Effects ControllerCore::on(const PostponedMetadataDue&) {
+  outbox_.release_postponed();
   return next();
 }
 

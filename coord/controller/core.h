@@ -84,6 +84,8 @@ class ControllerCore {
   const std::map<TopicPartition, LogInquiry>& inquiries() const { return inquiries_.all(); }
   // If this is true, the runner must deliver LogInquiryHalfOver after half of the waiting time.
   bool has_inquiries_to_end() const { return inquiries_.has_any_to_end(); }
+  // If this is true, the runner must deliver PostponedMetadataDue soon.
+  bool has_postponed_metadata() const { return outbox_.has_postponed(); }
   // Returns the offline brokers that block the deletion of the topic because they host replicas of
   // it. The result is empty if the deletion is progressing or there is none.
   std::set<BrokerId> deletion_waits_for(const std::string& topic) const {
@@ -130,6 +132,7 @@ class ControllerCore {
   Effects on(const StopReplicaAnswered& event);
   Effects on(const LeaderImbalanceCheckDue& event);
   Effects on(const LogInquiryHalfOver& event);
+  Effects on(const PostponedMetadataDue& event);
   Effects on(const UncleanElectionsAllowed& event);
   Effects on(const WritesFinished& event);
 
@@ -163,6 +166,7 @@ class ControllerCore {
   // being deleted, and if the leader and the ISR stay the same.
   std::optional<StateChange> describe_change(const Proposal& proposal) const;
   bool is_unclean_election(const Proposal& proposal) const;
+  bool can_metadata_wait(const Proposal& proposal) const;
   void on_state_written(const Proposal& proposal);
   void on_state_refused(const Proposal& proposal, const StateOutcome& outcome);
   void on_state_unreadable(const Proposal& proposal);
@@ -210,6 +214,7 @@ class ControllerCore {
   std::vector<std::string> void_deletions_;
   bool remove_preferred_election_ = false;
   std::optional<AlterIsrAnswer> alter_answer_;
+  bool may_postpone_metadata_ = false;
   std::optional<BrokerId> shutdown_;  // the broker that asked for a controlled shutdown
 };
 

@@ -340,6 +340,19 @@ std::optional<StateChange> ControllerCore::describe_change(const Proposal& propo
   return change;
 }
 
+// Clients need a new leader at once. A broker that has not heard of an ISR expansion only
+// underrates the partition's health. The removal of a suspect also raises the leader epoch, so
+// consumers that check it retry until the update, but producers go on.
+bool ControllerCore::can_metadata_wait(const Proposal& proposal) const {
+  const std::optional<LeaderAndIsr>& before = picture_.partition(proposal.tp)->state;
+  const LeaderAndIsr& after = proposal.state;
+  if (!may_postpone_metadata_ || !before || after.leader != before->leader ||
+      after.isr == before->isr)
+    return false;
+  return std::ranges::all_of(difference(before->isr, after.isr),
+                             [&](BrokerId id) { return picture_.is_suspected(id, proposal.tp); });
+}
+
 void ControllerCore::on_state_written(const Proposal& proposal) {
   LeaderAndIsr state = proposal.state;
   state.partition_epoch = state.partition_epoch.next();  // -1 for a new znode: its version is 0
@@ -352,8 +365,10 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (is_unclean_election(proposal)) ++unclean_leader_elections_;
   std::optional<LeaderAndIsr> leaderless;
   if (is_election && leader_before.value < 0) leaderless = partition->state;
+  const bool is_postponed = can_metadata_wait(proposal);
   picture_.put_state(proposal.tp, std::move(state));
-  if (guard_on("H39")) outbox_.metadata(proposal.tp);
+  if (guard_on("H39"))
+    is_postponed ? outbox_.postpone_metadata(proposal.tp) : outbox_.metadata(proposal.tp);
   if (picture_.is_deleting(proposal.tp.topic))
     return mark(proposal.tp);  // its replicas may be removed now
   if (proposal.cause == Cause::reassignment) return reassignments_.on_state_written(proposal.tp);

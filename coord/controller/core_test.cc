@@ -424,7 +424,7 @@ TEST(ControllerCore, ClientsHearOfARestartedLeaderOnlyAfterItHasItsRole) {
     for (const Send& send : cluster.sent)
       if (const auto* metadata = std::get_if<MetadataSend>(&send))
         for (const TopicView& topic : metadata->update->topics)
-          if (topic.name == "u") leader = std::max(leader, topic.partitions.at(0).leader);
+          if (topic.name == "u") leader = std::max(leader, topic.partitions[0].leader);
     return leader;
   };
   cluster.clear();

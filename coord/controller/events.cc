@@ -121,6 +121,7 @@ struct Describer {
         << listed(event.partitions);
   }
   void operator()(const LeaderImbalanceCheckDue&) const { out << "LeaderImbalanceCheckDue"; }
+  void operator()(const PostponedMetadataDue&) const { out << "PostponedMetadataDue"; }
   void operator()(const LogInquiryHalfOver&) const { out << "LogInquiryHalfOver"; }
   void operator()(const UncleanElectionsAllowed& event) const {
     out << "UncleanElectionsAllowed: " << listed(event.topics);

@@ -184,7 +184,12 @@ struct AlterIsrRequest {
 // A leader proposes ISR changes (AlterPartition). The response is Effects::alter_answer.
 struct AlterPartitionRequested {
   AlterIsrRequest request;
+  // ISR expansions and the removals of suspects then reach the brokers' metadata with the next
+  // update, or with PostponedMetadataDue.
+  bool may_postpone_metadata = false;
 };
+
+struct PostponedMetadataDue {};
 
 // One partition of AlterPartitionReassignments (KIP-455).
 struct ReassignRequest {
@@ -232,6 +237,7 @@ struct LeaderAndIsrAnswered {
   BrokerId broker;
   BrokerEpoch broker_epoch;  // the epoch that the request was sent to
   ReplicaAnswers partitions;
+  bool may_postpone_metadata = false;  // as in AlterPartitionRequested
 };
 
 struct StopReplicaAnswered {
@@ -282,7 +288,7 @@ using ControllerEvent = std::variant<
     UncleanElectionEnabled, LogDirsFailed, MaintenanceChanged, RetiredBrokersChanged,
     SuspicionsChanged, ControlledShutdownRequested, AlterPartitionRequested, ReassignmentsRequested,
     ElectionsRequested, LeaderAndIsrAnswered, StopReplicaAnswered, LeaderImbalanceCheckDue,
-    LogInquiryHalfOver, UncleanElectionsAllowed, WritesFinished>;
+    LogInquiryHalfOver, PostponedMetadataDue, UncleanElectionsAllowed, WritesFinished>;
 
 // Returns the event's name and main fields, such as "BrokersChanged: 1@101, 2@102". Long lists are
 // abbreviated.

@@ -204,14 +204,18 @@ std::vector<Send> Outbox::take_last(ControllerEpoch epoch) {
     if (!send.topics.empty()) sends.push_back(std::move(send));
   }
 
-  ClusterUpdate update = live_brokers(picture_, controller_, epoch);
+  if (live_brokers_changed_ || !metadata_.empty()) release_postponed();
+  std::vector<TopicView> topics;
   for (const TopicPartition& tp : metadata_) {
     const PartitionPicture* partition = picture_.partition(tp);
     if (partition == nullptr || !partition->state) continue;
-    add(update.topics, tp.topic, picture_.topic(tp.topic)->id, partition_view(tp, *partition));
+    add(topics, tp.topic, picture_.topic(tp.topic)->id, partition_view(tp, *partition));
   }
-  if (live_brokers_changed_ || !update.topics.empty())
+  if (live_brokers_changed_ || !topics.empty()) {
+    ClusterUpdate update = live_brokers(picture_, controller_, epoch);
+    update.topics = std::move(topics);
     add_metadata(sends, picture_, all_brokers(picture_), std::move(update));
+  }
 
   for (auto& [to, partitions] : stop_replica_) {
     const LiveBroker* broker = picture_.broker(to);

@@ -39,6 +39,14 @@ class Outbox {
   void leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new);
   // Queues the partition's state for the metadata caches of all brokers.
   void metadata(const TopicPartition& tp) { metadata_.insert(tp); }
+  // Like metadata(), but the state is sent only together with other metadata for all brokers, or
+  // after release_postponed().
+  void postpone_metadata(const TopicPartition& tp) { postponed_.insert(tp); }
+  bool has_postponed() const { return !postponed_.empty(); }
+  void release_postponed() {
+    metadata_.merge(postponed_);
+    postponed_.clear();
+  }
   // Keeps the partition leaderless in the metadata until its new leader has responded to
   // LeaderAndIsr, or its state changes again. `before` is the leaderless state. That leader has
   // usually just started, and needs a while for its first request. If it rejects an idempotent
@@ -78,7 +86,7 @@ class Outbox {
   std::set<BrokerId> live_brokers_to_;
   std::set<BrokerId> everything_to_;
   std::map<BrokerId, std::map<TopicPartition, bool>> leader_and_isr_;  // the value is is_new
-  std::set<TopicPartition> metadata_;
+  std::set<TopicPartition> metadata_, postponed_;
   std::map<BrokerId, std::map<TopicPartition, AwaitedLeader>> awaited_leaders_;
   std::map<TopicPartition, std::vector<ReportedLog>> published_logs_;
   bool live_brokers_changed_ = false;

@@ -11,8 +11,7 @@
 namespace quokka {
 namespace {
 
-std::string obstacle_in_registration(const std::string& id, const std::string& json) {
-  const Result<znodes::Broker> broker = znodes::parse_broker(BrokerId(-1), json);
+std::string obstacle_in_registration(const std::string& id, const Result<znodes::Broker>& broker) {
   if (!broker) return "the registration of broker " + id + " cannot be parsed";
   if (broker->has_kafka4_features) return "";
   if (!broker->is_quokka && !broker->has_consumer_protocol)
@@ -25,94 +24,52 @@ std::string obstacle_in_registration(const std::string& id, const std::string& j
 
 }  // namespace
 
-struct Kafka4Support::Round {
-  std::map<std::string, std::string> registered;
-  std::map<std::string, std::string> json;
-  std::set<std::string> recorded;
-  size_t reads_pending = 0;
-};
-
 Kafka4Support::Kafka4Support(ZookeeperSession& session, const ViewHolder& view, Report report)
-    : session_(session), view_(view), report_(std::move(report)) {
-  session_.add_listener(*this);
-}
+    : session_(session), view_(view), report_(std::move(report)) {}
 
-Kafka4Support::~Kafka4Support() { session_.remove_listener(*this); }
-
-void Kafka4Support::on_session(SessionEvent event) {
-  if (event == SessionEvent::established) read_all();
-}
-
-void Kafka4Support::on_watch(WatchEvent, const std::string& path) {
-  if (path == znodes::kBrokerIds) read_all();
+void Kafka4Support::on_registrations(const Registrations& registrations) {
+  latest_.clear();
+  for (const auto& [id, broker] : registrations)
+    latest_.emplace_hint(latest_.end(), id, obstacle_in_registration(id, broker));
+  read_records();
 }
 
 void Kafka4Support::tick() {
-  if (needs_retry_) read_all();
+  if (needs_retry_) read_records();
   if (has_results_ && view_.get()->revision() != view_revision_) conclude();
 }
 
-// A round that has failed is dropped, and the last results stay.
-bool Kafka4Support::is_usable(ZkOutcome outcome) {
-  if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) return true;
-  needs_retry_ = outcome != ZkOutcome::session_expired;
-  round_scope_.restart();
-  return false;
-}
-
-void Kafka4Support::read_all() {
+// If the read fails, the last results stay.
+void Kafka4Support::read_records() {
   needs_retry_ = false;
   round_scope_.restart();
-  const auto round = std::make_shared<Round>();
-  auto on_recorded = [this, round](ZkOutcome outcome, std::vector<std::string> ids,
-                                   const ZnodeStat&) {
-    if (!is_usable(outcome)) return;
-    round->recorded.insert(ids.begin(), ids.end());
-    if (--round->reads_pending == 0) finish(*round);
+  auto on_read = [this](ZkOutcome outcome, std::vector<std::string> ids, const ZnodeStat&) {
+    if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node)
+      return finish({ids.begin(), ids.end()});
+    needs_retry_ = outcome != ZkOutcome::session_expired;
   };
-  auto on_registered = [this, on_recorded, round](ZkOutcome outcome, std::vector<std::string> ids,
-                                                  const ZnodeStat&) {
-    if (!is_usable(outcome)) return;
-    round->reads_pending = ids.size() + 1;
-    for (const std::string& id : ids) read_registration(round, id);
-    session_.get_children(std::string(kKafka4Brokers), Watch::no, round_scope_.bind(on_recorded));
-  };
-  session_.get_children(std::string(znodes::kBrokerIds), Watch::yes,
-                        round_scope_.bind(on_registered));
+  session_.get_children(std::string(kKafka4Brokers), Watch::no, round_scope_.bind(on_read));
 }
 
-void Kafka4Support::read_registration(const std::shared_ptr<Round>& round, const std::string& id) {
-  auto on_read = [this, id, round](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) {
-    if (!is_usable(outcome)) return;
-    if (outcome == ZkOutcome::ok) {
-      round->json[id] = data.value_or("");
-      round->registered[id] = obstacle_in_registration(id, round->json[id]);
-    }
-    if (--round->reads_pending == 0) finish(*round);
-  };
-  session_.get(znodes::child_path(znodes::kBrokerIds, id), Watch::no, round_scope_.bind(on_read));
-}
-
-void Kafka4Support::finish(const Round& round) {
-  if (observer_) observer_(round.json);
-  supporting_ = round.recorded;
+void Kafka4Support::finish(const std::set<std::string>& recorded) {
+  supporting_ = recorded;
   // In a mixed cluster, the records of all running brokers are removed. Otherwise the last broker
   // of a rollback would keep its record, because no Quokka broker sees it return as Kafka.
   const bool is_mixed =
-      std::ranges::any_of(round.registered, [](const auto& each) { return !each.second.empty(); });
+      std::ranges::any_of(latest_, [](const auto& each) { return !each.second.empty(); });
   // A broker that has just left is judged by its registration, whose record may not be written yet.
-  registered_.insert(round.registered.begin(), round.registered.end());
+  registered_.insert(latest_.begin(), latest_.end());
   for (const auto& [id, earlier] : registered_) {
-    const auto current = round.registered.find(id);
+    const auto current = latest_.find(id);
     const bool has_features =
-        !is_mixed && (current != round.registered.end() ? current->second : earlier).empty();
-    if (has_features != round.recorded.contains(id)) record(id, has_features);
+        !is_mixed && (current != latest_.end() ? current->second : earlier).empty();
+    if (has_features != recorded.contains(id)) record(id, has_features);
     if (has_features)
       supporting_.insert(id);
     else
       supporting_.erase(id);
   }
-  registered_ = round.registered;
+  registered_ = latest_;
   has_results_ = true;
   conclude();
 }
@@ -129,12 +86,7 @@ void Kafka4Support::record(const std::string& id, bool has_features) {
 std::string Kafka4Support::find_obstacle(const ClusterView& view) const {
   for (const auto& [id, obstacle] : registered_)
     if (!obstacle.empty()) return obstacle;
-  std::set<BrokerId> holders;
-  view.for_each_topic([&](const TopicView& topic) {
-    for (const PartitionView& partition : topic.partitions)
-      holders.insert(partition.replicas.begin(), partition.replicas.end());
-  });
-  for (const BrokerId holder : holders)
+  for (const auto& [holder, replicas] : view.replica_counts())
     if (!supporting_.contains(std::to_string(holder.value)))
       return fmt::format(
           "broker {} is down, holds replicas, and did not offer the features of Kafka 4 when it "

@@ -20,8 +20,9 @@ class Kafka4SupportTest : public ::testing::Test {
     restart();
   }
   void restart() {
+    watch_.emplace(session_, [this](const Registrations& all) { support_->on_registrations(all); });
     support_.emplace(session_, view_, [this](std::string now) { obstacle_ = std::move(now); });
-    support_->start();
+    watch_->start();
   }
   void put(int32_t id, Software software) {
     znodes::Broker broker;
@@ -54,6 +55,7 @@ class Kafka4SupportTest : public ::testing::Test {
   ViewHolder view_;
   std::string obstacle_ = "unknown";
   std::optional<Kafka4Support> support_;
+  std::optional<RegistrationWatch> watch_;
 };
 
 TEST_F(Kafka4SupportTest, NamesARegisteredBrokerThatLacksTheFeatures) {
@@ -89,6 +91,7 @@ TEST_F(Kafka4SupportTest, TheLastBrokerOfARollbackLeavesNoRecordBehind) {
   stop(1);
   put(1, Software::kafka);
   // No Quokka broker is left to see that broker 2 runs Kafka too.
+  watch_.reset();
   support_.reset();
   stop(2);
   stop(1);

@@ -38,11 +38,15 @@ class RegisteredBrokersTest : public ::testing::Test {
   FakeZookeeper server{loop};
   FakeSession zk{server, loop, 6000};
   std::atomic<bool> all_have_it{false};
+  RegisteredBrokers registered{all_have_it};
+  RegistrationWatch::Observer observer() {
+    return [this](const Registrations& all) { registered.on_registrations(all); };
+  }
 };
 
 TEST_F(RegisteredBrokersTest, OffersWhatEveryRegisteredBrokerHas) {
   put(1, true);
-  RegisteredBrokers brokers(zk, all_have_it);
+  RegistrationWatch brokers(zk, observer());
   EXPECT_FALSE(offered()) << "nothing was read yet";
   brokers.start();
   EXPECT_TRUE(offered());
@@ -52,7 +56,7 @@ TEST_F(RegisteredBrokersTest, OffersWhatEveryRegisteredBrokerHas) {
 
 TEST_F(RegisteredBrokersTest, AKafkaBrokerThatComesEndsTheOfferUntilItGoes) {
   put(1, true);
-  RegisteredBrokers brokers(zk, all_have_it);
+  RegistrationWatch brokers(zk, observer());
   brokers.start();
   ASSERT_TRUE(offered());
   LogCapture capture;
@@ -70,7 +74,7 @@ TEST_F(RegisteredBrokersTest, AKafkaBrokerThatComesEndsTheOfferUntilItGoes) {
 TEST_F(RegisteredBrokersTest, ABrokerThatDeclinesTheProtocolEndsTheOffer) {
   put(1, true);
   put(2, false);
-  RegisteredBrokers brokers(zk, all_have_it);
+  RegistrationWatch brokers(zk, observer());
   brokers.start();
   EXPECT_FALSE(offered());
   server.erase(path(2));
@@ -79,7 +83,7 @@ TEST_F(RegisteredBrokersTest, ABrokerThatDeclinesTheProtocolEndsTheOffer) {
 
 TEST_F(RegisteredBrokersTest, AnotherSessionLooksAgain) {
   put(1, true);
-  RegisteredBrokers brokers(zk, all_have_it);
+  RegistrationWatch brokers(zk, observer());
   brokers.start();
   ASSERT_TRUE(offered());
   server.expire(zk.session_id());
@@ -90,7 +94,7 @@ TEST_F(RegisteredBrokersTest, AnotherSessionLooksAgain) {
 TEST_F(RegisteredBrokersTest, WhatComesAfterItsEndIsDropped) {
   put(1, true);
   {
-    RegisteredBrokers brokers(zk, all_have_it);
+    RegistrationWatch brokers(zk, observer());
     brokers.start();
   }
   EXPECT_FALSE(offered());

@@ -5,10 +5,9 @@
 
 namespace quokka {
 
-void TieringGate::on_registrations(const std::map<std::string, std::string>& registrations) {
+void TieringGate::on_registrations(const Registrations& registrations) {
   std::vector<std::string> found;
-  for (const auto& [id, json] : registrations) {
-    const Result<znodes::Broker> broker = znodes::parse_broker(BrokerId(-1), json);
+  for (const auto& [id, broker] : registrations) {
     if (!broker)
       found.push_back("the registration of broker " + id + " cannot be parsed");
     else if (!broker->is_quokka && !broker->has_consumer_protocol)

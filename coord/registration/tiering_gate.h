@@ -2,12 +2,12 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "coord/registration/registration_watch.h"
 #include "coord/remote/tiering_status.h"
 #include "protocol/base/mutex.h"
 
@@ -20,8 +20,7 @@ class TieringGate {
  public:
   explicit TieringGate(std::function<StoreStatus()> store) : store_(std::move(store)) {}
 
-  // Takes the JSON of all registrations, by broker id.
-  void on_registrations(const std::map<std::string, std::string>& registrations);
+  void on_registrations(const Registrations& registrations);
   // One clause for each such broker, for example "broker 3 runs Apache Kafka".
   std::vector<std::string> obstacles() const;
   // Returns INVALID_CONFIG if a broker lacks tiered storage, or if the store is misconfigured. A

@@ -58,6 +58,7 @@ ZnodeStat stat_of(const Stat& from) {
   to.mtime_ms = from.mtime;
   to.version = from.version;
   to.children = from.numChildren;
+  to.children_version = from.cversion;
   to.ephemeral_owner = from.ephemeralOwner;
   return to;
 }

@@ -47,6 +47,7 @@ struct ZnodeStat {
   int32_t version = 0;  // number of times the data was set
   int32_t children = 0;
   int64_t ephemeral_owner = 0;  // session id; 0 for a persistent znode
+  int32_t children_version = 0;  // number of times a child was created or deleted
 
   bool operator==(const ZnodeStat&) const = default;
 };

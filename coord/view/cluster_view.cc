@@ -15,6 +15,29 @@ bool id_before(const TopicViewPtr& topic, const TopicId& id) { return topic->id 
 
 bool index_before(const PartitionView& partition, PartitionIndex index) { return partition.index < index; }
 
+bool is_another_topic(const TopicView* old, const TopicView& update) {
+  return old != nullptr && !update.id.is_zero() && !old->id.is_zero() && old->id != update.id;
+}
+
+// True if the update only replaces partitions and adds others behind them, in ascending order.
+bool keeps_positions(const TopicView* old, const TopicView& update) {
+  if (is_another_topic(old, update)) return false;
+  std::optional<PartitionIndex> before;
+  for (const PartitionView& each : update.partitions) {
+    if (each.leader == kLeaderDuringDelete || (before && each.index <= *before)) return false;
+    if (old != nullptr && each.index < old->partitions.back().index && old->partition(each.index) == nullptr) return false;
+    before = each.index;
+  }
+  return true;
+}
+
+size_t position_of(const SharedVector<PartitionView>& partitions, PartitionIndex index) {
+  // Nearly always partition n is at place n.
+  const auto place = static_cast<size_t>(index.value);
+  if (index.value >= 0 && place < partitions.size() && partitions[place].index == index) return place;
+  return static_cast<size_t>(std::lower_bound(partitions.begin(), partitions.end(), index, index_before) - partitions.begin());
+}
+
 }  // namespace
 
 const Endpoint* BrokerView::endpoint(std::string_view listener) const {
@@ -24,11 +47,8 @@ const Endpoint* BrokerView::endpoint(std::string_view listener) const {
 }
 
 const PartitionView* TopicView::partition(PartitionIndex index) const {
-  // Nearly always partition n is at place n.
-  const auto place = static_cast<size_t>(index.value);
-  if (index.value >= 0 && place < partitions.size() && partitions[place].index == index) return &partitions[place];
-  auto found = std::lower_bound(partitions.begin(), partitions.end(), index, index_before);
-  return found != partitions.end() && found->index == index ? &*found : nullptr;
+  const size_t place = position_of(partitions, index);
+  return place < partitions.size() && partitions[place].index == index ? &partitions[place] : nullptr;
 }
 
 ClusterView::ClusterView() : brokers_(std::make_shared<const BrokerViews>()) {}
@@ -107,12 +127,39 @@ void ClusterView::replace(const TopicView* old, TopicViewPtr now) {
   }
 }
 
-void ClusterView::apply_topic(const TopicView& update, ViewChanges& changes) {
-  const TopicView* old = topic(update.name);
+void ClusterView::count_replicas(const PartitionView& partition, int64_t by) {
+  for (const BrokerId id : partition.replicas)
+    if ((replica_counts_[id] += by) == 0) replica_counts_.erase(id);
+}
+
+// For an update that keeps_positions(). Its cost depends on the update, and hardly on the size of the topic.
+SharedVector<PartitionView> ClusterView::updated(const TopicView* old, const TopicView& update, ViewChanges& changes) {
+  SharedVector<PartitionView> partitions = old != nullptr ? old->partitions : update.partitions;
+  for (const PartitionView& each : update.partitions) {
+    const PartitionView* known = old != nullptr ? old->partition(each.index) : nullptr;
+    if (known != nullptr && *known == each) continue;
+    changes.changed.push_back({update.name, each.index});
+    if (known == nullptr || known->replicas != each.replicas) {
+      count_replicas(each, 1);
+      if (known != nullptr) count_replicas(*known, -1);
+    }
+    if (known != nullptr)
+      partitions.edit(position_of(partitions, each.index)) = each;
+    else if (old != nullptr)
+      partitions.push_back(each);
+  }
+  return partitions;
+}
+
+SharedVector<PartitionView> ClusterView::rebuilt(const TopicView* old, const TopicView& update, ViewChanges& changes) {
   std::map<PartitionIndex, PartitionView> partitions;
-  const bool another = old != nullptr && !update.id.is_zero() && !old->id.is_zero() && old->id != update.id;
-  if (old != nullptr && !another)
-    for (const PartitionView& each : old->partitions) partitions.emplace(each.index, each);
+  const bool another = is_another_topic(old, update);
+  if (old != nullptr) {
+    for (const PartitionView& each : old->partitions) {
+      count_replicas(each, -1);
+      if (!another) partitions.emplace(each.index, each);
+    }
+  }
 
   for (const PartitionView& each : update.partitions) {
     auto found = partitions.find(each.index);
@@ -129,15 +176,20 @@ void ClusterView::apply_topic(const TopicView& update, ViewChanges& changes) {
     for (const PartitionView& each : old->partitions)
       if (!partitions.contains(each.index)) changes.deleted.push_back({update.name, each.index});
 
-  TopicViewPtr now;
-  if (!partitions.empty()) {
-    auto made = std::make_shared<TopicView>();
-    made->name = update.name;
-    made->id = update.id.is_zero() && old != nullptr ? old->id : update.id;
-    made->partitions.reserve(partitions.size());
-    for (auto& [index, partition] : partitions) made->partitions.push_back(std::move(partition));
-    now = std::move(made);
+  SharedVector<PartitionView> ordered;
+  for (auto& [index, partition] : partitions) {
+    count_replicas(partition, 1);
+    ordered.push_back(std::move(partition));
   }
+  return ordered;
+}
+
+void ClusterView::apply_topic(const TopicView& update, ViewChanges& changes) {
+  const TopicView* old = topic(update.name);
+  SharedVector<PartitionView> partitions = keeps_positions(old, update) ? updated(old, update, changes) : rebuilt(old, update, changes);
+  const TopicId id = update.id.is_zero() && old != nullptr ? old->id : update.id;
+  TopicViewPtr now;
+  if (!partitions.empty()) now = std::make_shared<const TopicView>(TopicView{update.name, id, std::move(partitions)});
   if (old != nullptr || now != nullptr) replace(old, std::move(now));
 }
 
@@ -147,13 +199,15 @@ ClusterViewPtr ClusterView::after(const ClusterUpdate& update, ViewChanges& chan
   next->controller_ = update.controller;
   next->controller_epoch_ = update.controller_epoch;
 
-  auto brokers = std::make_shared<BrokerViews>(update.brokers);
-  std::sort(brokers->begin(), brokers->end(), [](const BrokerView& a, const BrokerView& b) { return a.id < b.id; });
-  next->brokers_ = std::move(brokers);
-  for (const BrokerView& each : *brokers_)
-    if (!next->is_live(each.id)) changes.brokers_gone.push_back(each.id);
-  for (const BrokerView& each : *next->brokers_)
-    if (!is_live(each.id)) changes.brokers_come.push_back(each.id);
+  if (update.brokers != *brokers_) {
+    auto brokers = std::make_shared<BrokerViews>(update.brokers);
+    std::sort(brokers->begin(), brokers->end(), [](const BrokerView& a, const BrokerView& b) { return a.id < b.id; });
+    next->brokers_ = std::move(brokers);
+    for (const BrokerView& each : *brokers_)
+      if (!next->is_live(each.id)) changes.brokers_gone.push_back(each.id);
+    for (const BrokerView& each : *next->brokers_)
+      if (!is_live(each.id)) changes.brokers_come.push_back(each.id);
+  }
 
   for (const TopicView& each : update.topics) next->apply_topic(each, changes);
   return next;

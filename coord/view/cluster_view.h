@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <boost/container/flat_map.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include "coord/view/eligibility.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/shared_vector.h"
 #include "protocol/base/space_level.h"
 #include "protocol/base/uuid.h"
 
@@ -69,7 +71,7 @@ struct PartitionView {
 struct TopicView {
   std::string name;
   TopicId id;                             // zero when the topic has none
-  std::vector<PartitionView> partitions;  // ascending by index; an index may be missing while a topic is being created
+  SharedVector<PartitionView> partitions;  // ascending by index; an index may be missing while a topic is being created
 
   // nullptr when not known.
   const PartitionView* partition(PartitionIndex index) const;
@@ -96,8 +98,8 @@ struct ViewChanges {
   std::vector<BrokerId> brokers_come;
 };
 
-// Immutable and shared. Topics lie in shards, so that the next view copies only the shards it changes: an update of one topic among 20,000 takes
-// some microseconds.
+// Immutable and shared. Topics lie in shards, and partitions in chunks, so that the next view copies only those that it changes: an
+// update of one partition among 20,000 takes some microseconds.
 class ClusterView {
  public:
   ClusterView();  // nobody known
@@ -126,6 +128,9 @@ class ClusterView {
 
   size_t topic_count() const { return topic_count_; }
   size_t partition_count() const { return partition_count_; }
+  // The number of assigned replicas of each broker that has any, whether it is live or not.
+  using ReplicaCounts = boost::container::flat_map<BrokerId, int64_t>;
+  const ReplicaCounts& replica_counts() const { return replica_counts_; }
 
   // Every topic, in an order that is the same for the same topics (not alphabetical).
   template <class F>
@@ -145,6 +150,9 @@ class ClusterView {
 
   const TopicViewPtr* find(std::string_view name) const;
   void apply_topic(const TopicView& update, ViewChanges& changes);
+  SharedVector<PartitionView> updated(const TopicView* old, const TopicView& update, ViewChanges& changes);
+  SharedVector<PartitionView> rebuilt(const TopicView* old, const TopicView& update, ViewChanges& changes);
+  void count_replicas(const PartitionView& partition, int64_t by);
   void replace(const TopicView* old, TopicViewPtr now);
 
   uint64_t revision_ = 0;
@@ -155,6 +163,7 @@ class ClusterView {
   std::array<std::shared_ptr<const Shard>, kShards> by_id_;    // only topics with an id
   size_t topic_count_ = 0;
   size_t partition_count_ = 0;
+  ReplicaCounts replica_counts_;
 };
 
 using ClusterViewPtr = std::shared_ptr<const ClusterView>;

@@ -100,7 +100,9 @@ TEST(ClusterView, RandomUpdatesAgreeWithAModel) {
     if (!model.contains(name)) ids[name] = next_id++;
     auto index = static_cast<int32_t>(draw(4));
     int32_t leader = draw(3) == 0 ? -2 : static_cast<int32_t>(draw(5)) - 1;
-    holder.apply({BrokerId(1), ControllerEpoch(1), {}, {topic(name, ids[name], {partition(index, leader)})}});
+    PartitionView state = partition(index, leader);
+    state.replicas = {BrokerId(leader), BrokerId(100 + index)};
+    holder.apply({BrokerId(1), ControllerEpoch(1), {}, {topic(name, ids[name], {state})}});
     if (leader == -2)
       model[name].erase(index);
     else
@@ -109,7 +111,10 @@ TEST(ClusterView, RandomUpdatesAgreeWithAModel) {
   }
   auto view = holder.get();
   size_t partitions = 0;
+  ClusterView::ReplicaCounts replicas;
   for (const auto& [name, leaders] : model) {
+    for (const auto& [index, leader] : leaders)
+      for (const int32_t id : {leader, 100 + index}) ++replicas[BrokerId(id)];
     const TopicView* found = view->topic(name);
     ASSERT_NE(found, nullptr) << name;
     EXPECT_EQ(view->topic(found->id), found);
@@ -122,6 +127,19 @@ TEST(ClusterView, RandomUpdatesAgreeWithAModel) {
   EXPECT_EQ(seen, model.size());
   EXPECT_EQ(view->topic_count(), model.size());
   EXPECT_EQ(view->partition_count(), partitions);
+  EXPECT_EQ(view->replica_counts(), replicas);
+}
+
+TEST(ClusterView, AnUpdateOfOnePartitionSharesTheOthersWithTheViewBefore) {
+  std::vector<PartitionView> all;
+  for (int32_t index = 0; index < 1000; ++index) all.push_back(partition(index, 1));
+  ViewHolder holder;
+  holder.apply({BrokerId(1), ControllerEpoch(1), {}, {topic("a", 1, all)}});
+  const ClusterViewPtr before = holder.get();
+  holder.apply({BrokerId(1), ControllerEpoch(1), {}, {topic("a", 1, {partition(500, 2)})}});
+  EXPECT_EQ(before->partition("a", PartitionIndex(500))->leader, BrokerId(1));
+  EXPECT_EQ(holder.get()->partition("a", PartitionIndex(500))->leader, BrokerId(2));
+  EXPECT_EQ(holder.get()->partition("a", PartitionIndex(900)), before->partition("a", PartitionIndex(900)));
 }
 
 }  // namespace

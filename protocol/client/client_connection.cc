@@ -323,6 +323,8 @@ void ClientConnection::disconnect(const std::string& why) {
 
 bool ClientConnection::connected() const { return session_->state == Session::State::connected; }
 
+bool ClientConnection::is_expiring() const { return connected() && session_->stream->is_expiring(); }
+
 size_t ClientConnection::unanswered() const { return session_->waiting.size() + session_->in_flight.size(); }
 
 const ClientSettings& ClientConnection::settings() const { return session_->settings; }

@@ -62,6 +62,8 @@ class ClientConnection {
   void disconnect(const std::string& why);
 
   bool connected() const;
+  // True if the login is about to expire. A request is then sent only after those in flight have their responses.
+  bool is_expiring() const;
   // Requests sent or waiting whose answer has not come.
   size_t unanswered() const;
   const ClientSettings& settings() const;

@@ -5,6 +5,8 @@
 // instead of names. 15: replica state with broker epoch (KIP-903). 16: endpoints of new leaders (KIP-951). 17: directory id.
 //
 // Not in Kafka: tag 25 of a partition tells a follower the offset below which compaction has removed tombstones or transaction markers.
+// Tag 25 of a request lets the leader wait longer than max_wait_ms while the follower has all records and offsets of its fetch session. A follower
+// that sends it ends the wait itself when it gets another role, so the leader need not report at once that they disagree about a role.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -53,6 +55,7 @@ struct FetchRequest {
   Array<FetchTopic> topics;
   Array<ForgottenTopic> forgotten_topics_data;
   std::string_view rack_id;
+  int32_t idle_wait_ms = 0;
 };
 
 inline void fields(Codec& c, FetchRequest::ReplicaState& m) {
@@ -91,6 +94,7 @@ inline void fields(Codec& c, FetchRequest& m) {
   c.field(m.topics, "topics");
   c.field(m.forgotten_topics_data, "forgotten_topics_data", since(7));
   c.field(m.rack_id, "rack_id", since(11).or_dropped());
+  c.tag(m.idle_wait_ms, 25, "idle_wait_ms", since(12).or_dropped());
 }
 
 struct FetchResponse {

@@ -216,7 +216,7 @@ def check_includes(tree, file, number, line):
         if is_pure(file):
             if path in PURE_FORBIDDEN_STD:
                 tree.say(file, number, f"<{path}> in a core: cores have no thread, file, clock or random numbers")
-            elif "/" in path and not path.startswith(("fmt/", "boost/json")):
+            elif "/" in path and not path.startswith(("fmt/", "boost/json", "boost/container/")):
                 tree.say(file, number, f"<{path}> in a core")
         return
     if not os.path.isfile(path):

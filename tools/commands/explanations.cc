@@ -12,6 +12,8 @@ namespace {
 // The timeout for one broker. A healthy broker responds within two seconds, and a hung one may be
 // the very problem that the user is investigating.
 constexpr Duration kPatienceWithBrokers = Duration::seconds(5);
+// Each attempt makes a broker ask all others, which a large cluster in trouble does not need.
+constexpr size_t kFailedBrokersMax = 10;
 
 Explanations explanations_in(const DescribeClusterResponse& response) {
   Explanations told;
@@ -42,8 +44,14 @@ Result<Explanations> ask_why(BlockingClient& patient, const Question& question) 
     const bool is_controller = each.node_id == metadata->message.controller_id;
     brokers.insert(is_controller ? brokers.begin() : brokers.end(), each.node_id);
   }
+  size_t failures = 0;
   for (const BrokerId id : brokers) {
     const auto answer = client.call<DescribeClusterResponse>(client.broker(id), request);
+    if (!answer && ++failures == kFailedBrokersMax)
+      return Error{answer.code(), std::to_string(failures) +
+                                      " brokers did not respond, so the others were not asked. "
+                                      "The last error: " +
+                                      answer.error().message};
     if (!answer) continue;
     if (const Status refused =
             outcome_of(answer->message.error_code, answer->message.error_message, "");

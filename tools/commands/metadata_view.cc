@@ -10,17 +10,17 @@ ClusterViewPtr view_of(const MetadataResponse& metadata) {
   for (const auto& each : metadata.brokers) update.brokers.push_back({each.node_id, {}, {}});
   std::ranges::sort(update.brokers, {}, &BrokerView::id);
   for (const auto& topic : metadata.topics) {
-    TopicView& view = update.topics.emplace_back();
-    view.name = topic.name.value_or("");
+    std::vector<PartitionView> partitions;
     for (const auto& each : topic.partitions) {
-      PartitionView& partition = view.partitions.emplace_back();
+      PartitionView& partition = partitions.emplace_back();
       partition.index = each.partition_index;
       partition.leader = each.leader_id;
       partition.isr.assign(each.isr_nodes.begin(), each.isr_nodes.end());
       partition.replicas.assign(each.replica_nodes.begin(), each.replica_nodes.end());
       partition.offline_replicas.assign(each.offline_replicas.begin(), each.offline_replicas.end());
     }
-    std::ranges::sort(view.partitions, {}, &PartitionView::index);
+    std::ranges::sort(partitions, {}, &PartitionView::index);
+    update.topics.push_back({std::string(topic.name.value_or("")), {}, std::move(partitions)});
   }
   ViewChanges changes;
   return ClusterView().after(update, changes);

@@ -113,7 +113,9 @@ class DeadLetterWriterTest : public ::testing::Test {
     update.brokers = {{kTwo, {{"PLAINTEXT", "b", 9092, 0}}, {}}};
     update.topics = {{name, id, {}}};
     for (int32_t index = 0; index < partitions; ++index) {
-      PartitionView& partition = update.topics[0].partitions.emplace_back();
+      update.topics[0].partitions.push_back({});
+      PartitionView& partition =
+          update.topics[0].partitions.edit(update.topics[0].partitions.size() - 1);
       partition.index = PartitionIndex(index);
       partition.leader = leader;
     }

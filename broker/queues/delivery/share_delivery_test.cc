@@ -66,7 +66,7 @@ class ShareDeliveryTest : public ::testing::Test {
     update.brokers = {BrokerView{kOne, {}, std::nullopt}};
     update.topics.push_back({kPartition.topic, on_.topic_id, std::vector<PartitionView>(2)});
     for (const int32_t index : {0, 1}) {
-      update.topics[0].partitions[static_cast<size_t>(index)].index = PartitionIndex(index);
+      update.topics[0].partitions.edit(static_cast<size_t>(index)).index = PartitionIndex(index);
       ASSERT_EQ(on_.become(kOne, 0, {kOne}, true, index), ErrorCode::NONE);
       state(index) = {1, LeaderEpoch(), Offset(0), 0, {}};
     }

@@ -23,7 +23,7 @@ class ShareStateRouterTest : public ::testing::Test {
     update.brokers = {{testing::kTwo, {{"PLAINTEXT", "b", 9092, 0}}, {}}};
     update.topics = {{std::string(kShareGroupStateTopic), {}, std::vector<PartitionView>(2)}};
     for (const int32_t index : {0, 1}) {
-      PartitionView& partition = update.topics[0].partitions[static_cast<size_t>(index)];
+      PartitionView& partition = update.topics[0].partitions.edit(static_cast<size_t>(index));
       partition.index = PartitionIndex(index);
       partition.leader = leader;
       if (leader != testing::kOne) continue;

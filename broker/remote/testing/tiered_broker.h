@@ -77,8 +77,11 @@ struct TieredParts {
     ClusterUpdate update;
     update.brokers = {BrokerView{kOne, {}, std::nullopt}};
     update.topics.push_back({kPartition.topic, on.topic_id, {}});
-    for (int i = 0; i < kPartitions; ++i)
-      update.topics[0].partitions.emplace_back().index = PartitionIndex(i);
+    for (int i = 0; i < kPartitions; ++i) {
+      PartitionView partition;
+      partition.index = PartitionIndex(i);
+      update.topics[0].partitions.push_back(partition);
+    }
     view.apply(update);
     config.quokka_remote_cache_memory_bytes = 256 << 20;
     config.remote_log_reader_max_pending_tasks = 100;

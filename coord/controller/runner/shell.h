@@ -68,6 +68,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   // After all in-sync replicas of a partition failed, the controller waits twice this long for those that are not back.
   static constexpr Duration kLogsAwaitedHalf = Duration::millis(2500);
   static constexpr Duration kHurriedPreparation = Duration::millis(200);
+  static constexpr int64_t kBrokersWithoutPause = 3;
+  static constexpr Duration kMetadataPausePerBroker = Duration::millis(3), kMetadataPauseMax = Duration::seconds(1);
   static constexpr size_t kPartitionsLoggedMax = 20;  // of one kind, in one event
 
   // What waits for its turn: an event for the core, or a request that the runner serves itself. `refuse` answers the caller if the controller
@@ -80,6 +82,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   struct Marks {
     bool brokers = false;
     bool suspicions = false;
+    bool postponed_metadata = false;
     bool topics = false;
     bool deletions = false;
     bool log_dirs = false;
@@ -108,6 +111,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void elected(ControllerEpoch epoch, int32_t epoch_version);
   // Brokers know a later controller than ZooKeeper does, and listen to no earlier one: an election above that epoch follows.
   void raise_epoch(ControllerEpoch known);
+
   void resign(const char* why);
   void give_up(const std::string& why, ZkOutcome outcome = ZkOutcome::failed);
   void refuse(const std::string& reason);
@@ -157,6 +161,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void on_answer(BrokerId from, BrokerEpoch from_epoch, int16_t api_key, Bytes body);
   void set_timer(MonoTime when);
   void end_inquiries_later();
+  void release_postponed_metadata();
   // All registered brokers: some start in the second half of the event only, and their queues are new.
   void set_peers(const std::vector<LiveBroker>& brokers);
   bool on_writes_end(WritesEnd how);
@@ -209,6 +214,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   bool electing_ = false;
   ControllerEpoch epoch_;
   int32_t epoch_version_ = -1;
+
   std::shared_ptr<ClusterReader> reader_;
   std::unique_ptr<ControllerCore> core_;  // null until everything is read
   std::optional<ControllerCounts> counts_;  // as counted since the last event ended
@@ -223,7 +229,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::optional<MonoTime> brokers_since_;  // it began then, and is about brokers
   Task refuse_current_;
   Function<bool(Effects&)> answer_current_;  // true: given
-  Scope::Timer tick_timer_{term_}, inquiry_timer_{term_};
+  Scope::Timer tick_timer_{term_}, inquiry_timer_{term_}, metadata_timer_{term_};
+  MonoTime next_metadata_at_;  // postponed metadata waits until then
   Scope audits_{ports_.loop};
   TopicWaits waits_;
   PropagationWaits propagation_;

@@ -63,6 +63,7 @@ void ControllerRunner::Shell::take_event() {
   // Who is live goes first: all else depends on it.
   if (marks_.brokers) return read_brokers();
   if (std::exchange(marks_.suspicions, false)) return perform(decide(SuspicionsChanged{suspicions_}));
+  if (std::exchange(marks_.postponed_metadata, false)) return perform(decide(PostponedMetadataDue{}));
   if (marks_.deletions || marks_.topics) return read_topics();
   if (!marks_.changed_topics.empty()) {
     auto first = marks_.changed_topics.extract(marks_.changed_topics.begin());
@@ -92,6 +93,7 @@ void ControllerRunner::Shell::event_over() {
   log_waiting_deletions();
   log_inquiries();
   end_inquiries_later();
+  release_postponed_metadata();
   watch_unreadable_states();
   waits_.look();
   if (event_over_) event_over_();
@@ -427,7 +429,7 @@ void ControllerRunner::Shell::on_answer(BrokerId from, BrokerEpoch from_epoch, i
   if (api_key == kLeaderAndIsrKey) {
     // The core learns of every response, because metadata may be waiting for it.
     if (answer.error != ErrorCode::NONE) answer.partitions.clear();
-    return post(LeaderAndIsrAnswered{from, from_epoch, std::move(answer.partitions)});
+    return post(LeaderAndIsrAnswered{from, from_epoch, std::move(answer.partitions), true});
   }
   if (answer.partitions.empty()) {
     if (api_key == kUpdateMetadataKey && from == config_.controller.id) waits_.look();
@@ -439,6 +441,18 @@ void ControllerRunner::Shell::on_answer(BrokerId from, BrokerEpoch from_epoch, i
 void ControllerRunner::Shell::end_inquiries_later() {
   if (inquiry_timer_.is_pending() || !core_->has_inquiries_to_end()) return;
   inquiry_timer_.call_after(kLogsAwaitedHalf, in_term([](Shell& self) { self.post(LogInquiryHalfOver{}); }));
+}
+
+// A restarted broker joins the ISRs of all other leaders, each with its own AlterPartition request, and a suspect leaves them one response at a time.
+// If each became an update for all brokers, the messages would grow with the square of the cluster. The pause between these updates grows with the cluster instead.
+void ControllerRunner::Shell::release_postponed_metadata() {
+  if (marks_.postponed_metadata || metadata_timer_.is_pending() || !core_->has_postponed_metadata()) return;
+  const MonoTime now = ports_.loop.now();
+  if (now < next_metadata_at_) return metadata_timer_.call_at(next_metadata_at_, in_term([](Shell& self) { self.release_postponed_metadata(); }));
+  const int64_t others = std::max<int64_t>(0, std::ssize(core_->picture().brokers()) - kBrokersWithoutPause);
+  next_metadata_at_ = now + std::min(Duration{kMetadataPausePerBroker.us * others}, kMetadataPauseMax);
+  marks_.postponed_metadata = true;
+  pump();
 }
 
 void ControllerRunner::Shell::set_timer(MonoTime when) {

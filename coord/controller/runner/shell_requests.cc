@@ -57,7 +57,7 @@ Function<void(Result<T>)> ControllerRunner::Shell::after_propagation(Duration ti
 }
 
 void ControllerRunner::Shell::alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered) {
-  ask<AlterIsrAnswer, AlterIsrAnswer>(AlterPartitionRequested{std::move(request)}, &Effects::alter_answer, std::move(answered),
+  ask<AlterIsrAnswer, AlterIsrAnswer>(AlterPartitionRequested{std::move(request), true}, &Effects::alter_answer, std::move(answered),
                                       AlterIsrAnswer{ErrorCode::NOT_CONTROLLER, {}});
 }
 

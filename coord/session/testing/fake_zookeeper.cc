@@ -107,6 +107,7 @@ void FakeZookeeper::expire(int64_t session) {
 }
 
 void FakeZookeeper::touch(Transaction& txn, const std::string& path) {
+  if (txn.before.contains(path)) return;
   auto found = nodes_.find(path);
   txn.before.emplace(path, found == nodes_.end() ? std::nullopt : std::optional<Node>(found->second));
 }
@@ -128,6 +129,7 @@ ZkOutcome FakeZookeeper::create(Transaction& txn, ZkOp op, ZkOpResult& result) {
   parent->second.children.insert(op.path.substr(op.path.rfind('/') + 1));
   parent->second.stat.children = static_cast<int32_t>(parent->second.children.size());
   parent->second.stat.pzxid = txn.zxid;
+  ++parent->second.stat.children_version;
   Node& node = nodes_[op.path];
   node.data = op.data;
   node.stat.czxid = node.stat.mzxid = node.stat.pzxid = txn.zxid;
@@ -154,6 +156,7 @@ ZkOutcome FakeZookeeper::remove(Transaction& txn, const std::string& path, int32
   parent.children.erase(path.substr(path.rfind('/') + 1));
   parent.stat.children = static_cast<int32_t>(parent.children.size());
   parent.stat.pzxid = txn.zxid;
+  ++parent.stat.children_version;
   txn.events.push_back({WatchEvent::deleted, path});
   txn.events.push_back({WatchEvent::children_changed, above});
   txn.writes.push_back({txn.zxid, txn.session, ZkOp::remove(path, version)});
@@ -468,6 +471,7 @@ void FakeSession::step() {
 }
 
 void FakeSession::call(std::unique_ptr<Operation> operation) {
+  ++calls_;
   if (closed_) return;
   if (expiring_) {
     post([late = std::shared_ptr<Operation>(std::move(operation))] { late->fail(ZkOutcome::session_expired); });

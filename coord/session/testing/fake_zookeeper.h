@@ -129,6 +129,8 @@ class FakeSession final : public ZookeeperSession {
   void remember_session(int64_t session_id) { own_ids_.insert(session_id); }
   // Operations that were called and not yet performed.
   size_t waiting() const { return queue_.size(); }
+  // All operations that were ever called. A multi counts once.
+  size_t calls() const { return calls_; }
   // While held, operations wait although the session is connected, so that a test can step between them.
   void hold() { held_ = true; }
   void release();
@@ -190,6 +192,7 @@ class FakeSession final : public ZookeeperSession {
   bool held_ = false;
   bool closed_ = false;
   size_t steps_ = 0;  // posted and not run
+  size_t calls_ = 0;
   size_t lose_writes_ = 0;
   bool lost_are_performed_ = false;
   // What the owner was told, which follows the truth by one turn of the loop.

@@ -60,7 +60,8 @@ class PreflightTest : public testing::Test {
     for (const BrokerFacts& each : cluster().brokers) update.brokers.push_back({each.id, {}, {}});
     TopicView& orders = update.topics.emplace_back();
     orders.name = "orders";
-    PartitionView& partition = orders.partitions.emplace_back();
+    orders.partitions.push_back({});
+    PartitionView& partition = orders.partitions.edit(orders.partitions.size() - 1);
     partition.index = PartitionIndex(0);
     partition.replicas = ids_of(replicas);
     partition.isr = ids_of(isr);
