@@ -475,6 +475,22 @@ TEST_F(ThreeBrokers, AControllerBelowTheEpochThatBrokersKnowIsFollowedByOneAbove
   EXPECT_EQ(nodes[2]->controller_epoch, *epoch);
 }
 
+TEST_F(ThreeBrokers, AnEpochThatTwoControllersHaveWonIsFollowedByANewOne) {
+  nodes[1]->session->disconnect(FakeSession::UnderWay::not_sent);
+  kill(2);
+  kill(3);
+  zookeeper.expire(nodes[1]->session->session_id());
+  zookeeper.put("/controller_epoch", "0");
+  start(2);
+  ASSERT_TRUE(nodes[1]->runner.is_active() && nodes[2]->runner.is_active());
+  ASSERT_EQ(*zookeeper.data("/controller_epoch"), "1");
+  nodes[1]->session->reconnect();
+  loop.run_ready();
+  enlist(1);
+  EXPECT_NE(controller(), 0);
+  EXPECT_EQ(*zookeeper.data("/controller_epoch"), "2");
+}
+
 TEST_F(ThreeBrokers, DeletionGoesInTheDocumentedOrder) {
   std::optional<ErrorCode> gone;
   nodes[1]->runner.when_topic_deleted("t", Duration::seconds(5), [&](ErrorCode code) { gone = code; });

@@ -111,7 +111,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void elected(ControllerEpoch epoch, int32_t epoch_version);
   // Brokers know a later controller than ZooKeeper does, and listen to no earlier one: an election above that epoch follows.
   void raise_epoch(ControllerEpoch known);
-
+  void check_successor(const ZnodeStat& controller);
   void resign(const char* why);
   void give_up(const std::string& why, ZkOutcome outcome = ZkOutcome::failed);
   void refuse(const std::string& reason);
@@ -214,7 +214,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   bool electing_ = false;
   ControllerEpoch epoch_;
   int32_t epoch_version_ = -1;
-
+  bool must_check_successor_ = false;  // from an election until another controller is known to have another epoch
   std::shared_ptr<ClusterReader> reader_;
   std::unique_ptr<ControllerCore> core_;  // null until everything is read
   std::optional<ControllerCounts> counts_;  // as counted since the last event ended

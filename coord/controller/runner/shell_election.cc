@@ -101,6 +101,27 @@ void ControllerRunner::Shell::on_controller_read(ZkOutcome outcome, const ZnodeD
   } else if (!ours && is_active()) {
     resign("another broker is the controller");
   }
+  if (must_check_successor_ && parsed->broker != config_.controller.id) check_successor(stat);
+}
+
+// In a restored ZooKeeper, a broker that has just started can win the epoch that this one still held. Brokers have then obeyed both, and may take this
+// one for the controller for good. Only a new election corrects their metadata.
+void ControllerRunner::Shell::check_successor(const ZnodeStat& controller) {
+  const std::string path(znodes::kControllerEpoch);
+  ports_.session.get(path, Watch::no, in_term([path, controller](Shell& self, ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
+                       if (outcome != ZkOutcome::ok || stat.mzxid != controller.czxid) return;
+                       const auto epoch = znodes::parse_controller_epoch(data.value_or(""));
+                       self.must_check_successor_ = epoch && *epoch == self.epoch_;
+                       if (!self.must_check_successor_) return;
+                       log_error(
+                           "Deleting /controller, because another broker has won controller epoch {}, which this one held: ZooKeeper's data is older, as "
+                           "after a backup was restored. A controller with a newer epoch is elected",
+                           self.epoch_);
+                       std::vector<ZkOp> ops;
+                       ops.push_back(ZkOp::check(path, stat.version));
+                       ops.push_back(ZkOp::remove(std::string(znodes::kController), kAnyVersion));
+                       self.ports_.session.multi(std::move(ops), [](MultiResult) {});
+                     }));
 }
 
 // Somebody wrote into it. Its owner gives it up, so that a controller is elected anew; one without owner was created by hand and would stay for ever.
@@ -210,6 +231,7 @@ void ControllerRunner::Shell::elected(ControllerEpoch epoch, int32_t epoch_versi
   electing_ = false;
   epoch_ = epoch;
   epoch_version_ = epoch_version;
+  must_check_successor_ = true;
   marks_ = Marks();
   published_->active.store(true, std::memory_order_release);
   publish_controller(config_.controller.id);
