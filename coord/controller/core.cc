@@ -236,6 +236,11 @@ Effects ControllerCore::on(const StopReplicaAnswered& event) {
   for (const auto& [tp, answer] : event.partitions) {
     removed_replicas_.on_stop_replica_answered(event.broker, tp, answer.error);
     if (deletions_.on_stop_replica_answered(event.broker, tp, answer.error)) mark(tp);
+    // A replica that could not be created on a full disk must not bar its broker for good.
+    const PartitionPicture* partition = picture_.partition(tp);
+    if (answer.error == ErrorCode::NONE && partition != nullptr &&
+        !contains(partition->assignment.replicas, event.broker))
+      picture_.mark_dir_offline(event.broker, tp, false);
   }
   return next();
 }

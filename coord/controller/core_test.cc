@@ -847,6 +847,19 @@ TEST(ControllerCore, LostDirectoryMovesLeadershipAndComesBackWithTheBroker) {
   EXPECT_EQ(cluster.core->picture().offline_dirs(BrokerId(1)), nullptr);
 }
 
+TEST(ControllerCore, AnOfflineReplicaIsForgottenOnceItsBrokerHasRemovedIt) {
+  const TopicPartition tp{"t", PartitionIndex(0)};
+  for (const ErrorCode error : {ErrorCode::NONE, ErrorCode::KAFKA_STORAGE_ERROR}) {
+    Cluster cluster;
+    cluster.handle(LeaderAndIsrAnswered{BrokerId(1), BrokerEpoch(101), {{tp, ErrorCode::KAFKA_STORAGE_ERROR}}});
+    cluster.handle(StopReplicaAnswered{BrokerId(1), BrokerEpoch(101), {{tp, ErrorCode::NONE}}});
+    EXPECT_FALSE(cluster.core->picture().is_online(BrokerId(1), tp)) << "it is still assigned";
+    cluster.handle(ReassignmentsRequested{{{tp, ids({2, 3})}}});
+    cluster.handle(StopReplicaAnswered{BrokerId(1), BrokerEpoch(101), {{tp, error}}});
+    EXPECT_EQ(cluster.core->picture().is_online(BrokerId(1), tp), error == ErrorCode::NONE);
+  }
+}
+
 TEST(ControllerCore, ADeletionThatFailsAfterTheDiskHasRecoveredIsRepeatedOnce) {
   Cluster cluster;
   cluster.handle(TopicDeletionsRequested{{"t"}});
