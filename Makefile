@@ -5,8 +5,8 @@
 #   debug     the quickest build; gdb is the same with variables for a debugger
 #   asan tsan guards   for tests
 #
-#   all shipped unit-test integration-test install-test mixed-test short-mixed-test queue-test faults
-#   simulation real-stores-test compare-simulations broken-guards check tidy clang-tidy-all format
+#   all shipped unit-test integration-test install-test mixed-test short-mixed-test scale-test queue-test
+#   faults simulation real-stores-test compare-simulations broken-guards check tidy clang-tidy-all format
 #   compile_commands.json asan tsan thread-safety fuzz bench bench-programs install deb tar clean
 #
 # Sources are found by their folder and name: x_test.cc is a unit test of its folder, x_fuzz.cc a
@@ -154,7 +154,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: always shipped clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: always shipped clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
@@ -328,6 +328,16 @@ SHORT_MIXED_TESTS := TakeOverTest. \
 short-mixed-test: mixed-program shipped
 	@$(LAY_OUT_KAFKA)
 	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
+# The long form of two tests that CI runs with small clusters: the controller alone, and then real
+# brokers. Two cores cannot carry 300 of them.
+SCALE_BROKERS ?= 100
+SCALE_PARTITIONS ?= 20000
+SCALE_PROGRAMS := $(OUT)/coord/controller/runner/unit-tests $(OUT)/integration-tests/scale/integration-tests
+run-scale-test: all $(SCALE_PROGRAMS)
+	QUOKKA_SIMULATED_BROKERS=1000 QUOKKA_SIMULATED_PARTITIONS=1000000 $(word 1,$(SCALE_PROGRAMS)) --gtest_filter='LargeClusterTest.*'
+	QUOKKA_BROKERS=$(SCALE_BROKERS) QUOKKA_PARTITIONS=$(SCALE_PARTITIONS) $(word 2,$(SCALE_PROGRAMS))
+scale-test:
+	+@$(MAKE) --no-print-directory VARIANT=shipped run-scale-test
 # The clients and tools of Kafka 4, which the script installs below build/.
 queue-test: all
 	@integration-tests/queues/real-clients.sh $(OUT)

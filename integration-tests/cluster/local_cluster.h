@@ -58,6 +58,7 @@ struct ClusterOptions {
   std::string kafka_tree = {};       // ... whose jars are in libs/ below this
   // Brokers talk on a listener of their own as User:broker, which has only the documented ACL. Clients are super users.
   bool with_broker_acls = false;
+  int zookeeper_heap_mib = 192;
 };
 
 class LocalCluster {
