@@ -224,8 +224,9 @@ bool FetchOperation::rest_all(MonoTime now) {
   return true;
 }
 
-// The follower of a partition that has never had a record knows all its offsets. That of a tiered
-// partition must still be told that it has caught up, or it could not take over at once.
+// Returns true if the follower can do without the first response for this partition, because the
+// partition has never had a record. A tiered partition is excluded: its follower learns from that
+// response that it has caught up, and could not become the leader at once without it.
 bool FetchOperation::can_report_late(const FetchWish& wish,
                                      const FetchedPartition& partition) const {
   return wish.fetch_offset == Offset(0) && !partition.replica->config()->remote_storage_enable;

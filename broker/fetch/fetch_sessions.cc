@@ -192,7 +192,8 @@ bool FetchSessions::make_room(const Request& request, MonoTime now) {
   return has_room(wanted);
 }
 
-// A look costs some microseconds for each partition, which this keeps to a small share of a CPU.
+// Returns how often a fetch reads all partitions of the session, including the idle ones. Each costs some microseconds, so a follower's session with
+// more than 5,000 partitions gets 2 ms per partition, up to two minutes.
 Duration FetchSessions::time_between_looks(const FetchSession& session) const {
   const int64_t scaled_ms = session.privileged_ ? std::min<int64_t>(2 * static_cast<int64_t>(session.cached_size_), 120'000) : 0;
   return scaled_ms > 10'000 ? std::max(settings_.quiet_max, Duration::millis(scaled_ms)) : settings_.quiet_max;

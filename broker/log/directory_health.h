@@ -36,7 +36,8 @@ class DirectoryHealth {
   // LogUpkeep::finish_truncation has failed for a log of this directory, and is to be tried again.
   void want_truncations_synced() { wants_truncations_synced_ = true; }
   bool take_wants_truncations_synced() { return wants_truncations_synced_.exchange(false); }
-  // The high watermark of a log in this directory has changed. All loops call this, so it avoids needless writes to a shared cache line.
+  // Marks the high watermark checkpoint of this directory as outdated. Every event loop calls this, so it reads the flag first: a write would
+  // invalidate the cache line on the other CPUs.
   void on_high_watermark_change() {
     if (!has_high_watermark_change_) has_high_watermark_change_ = true;
   }

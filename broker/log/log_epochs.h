@@ -45,7 +45,7 @@ class LogEpochs {
     note(true);
   }
 
-  // See Log::take_over.
+  // Adopts the leader epochs of the log that this one replaces (Log::take_over).
   void take_over(const LogEpochs& original) {
     epochs_ = original.epochs_;
     stored_epoch_ = original.stored_epoch_;

@@ -581,8 +581,8 @@ bool LogTable::close_all_in(LogDirectory& directory) {
         log.flusher().end_flush(std::move(flush), status);
         return status;
       });
-  // Kafka logs an error for each missing index, and creates it. That is better than the half minute
-  // which the empty indexes of 100,000 unused logs would add to the shutdown.
+  // Writing the empty indexes of 100,000 unused logs would add half a minute to the shutdown, so a
+  // large directory skips them. After a rollback, Kafka logs an error for each and creates it.
   constexpr size_t kLogsWithEmptyIndexesMax = 10'000;
   const bool skips_unused = logs.size() > kLogsWithEmptyIndexesMax;
   closed = run_flushes(

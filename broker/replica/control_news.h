@@ -18,7 +18,8 @@ class ControlNews {
   // Read it before looking at the roles or the view.
   uint64_t revision() const { return revision_; }
 
-  // Returns false if there has been news since `revision`.
+  // The next publish() wakes the waiter. Returns false without keeping it if publish() has been
+  // called since `revision` was read. The caller must then check the roles again.
   bool park(const FetchWaiterPtr& waiter, uint64_t revision) EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
     if (revision != revision_) return false;

@@ -184,8 +184,8 @@ struct AlterIsrRequest {
 // A leader proposes ISR changes (AlterPartition). The response is Effects::alter_answer.
 struct AlterPartitionRequested {
   AlterIsrRequest request;
-  // ISR expansions and the removals of suspects then reach the brokers' metadata with the next
-  // update, or with PostponedMetadataDue.
+  // Allows the controller to delay the UpdateMetadata for an ISR expansion or for the removal of a
+  // suspect. It is sent with the next other update, or at the event PostponedMetadataDue.
   bool may_postpone_metadata = false;
 };
 

@@ -5,8 +5,8 @@
 // instead of names. 15: replica state with broker epoch (KIP-903). 16: endpoints of new leaders (KIP-951). 17: directory id.
 //
 // Not in Kafka: tag 25 of a partition tells a follower the offset below which compaction has removed tombstones or transaction markers.
-// Tag 25 of a request lets the leader wait longer than max_wait_ms while the follower has all records and offsets of its fetch session. A follower
-// that sends it ends the wait itself when it gets another role, so the leader need not report at once that they disagree about a role.
+// Tag 25 of a request (idle_wait_ms) lets the leader hold the fetch beyond max_wait_ms while the follower has nothing to copy. It also lets the leader
+// delay errors such as UNKNOWN_LEADER_EPOCH, because a follower that sends the tag interrupts its own fetch when the controller changes its role.
 #pragma once
 
 #include "protocol/messages/api_table.h"
