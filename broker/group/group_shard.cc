@@ -123,6 +123,9 @@ void GroupShard::commit(const OffsetCommit& commit, Function<void(std::vector<Er
 }
 
 void GroupShard::fetch_offsets(const OffsetsWanted& wanted, Function<void(Fetched)> done) {
+  // A consumer that started from outdated offsets would process records again, also those of committed transactions. librdkafka would not
+  // retry after NOT_COORDINATOR.
+  if (journal_.may_be_outdated()) return done(Error{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, "another broker may have become the coordinator"});
   if (const ErrorCode error = core_.check_fetch(wanted.group, wanted.member); error != ErrorCode::NONE) return done(Error{error, wanted.group});
   auto fetched = core_.fetch_offsets(wanted.group, wanted.partitions, wanted.require_stable);
   std::set<std::string> suspect = deleted_topics_.suspect_topics(fetched);

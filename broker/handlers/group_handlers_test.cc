@@ -121,6 +121,26 @@ TEST_F(GroupHandlersTest, ACoordinatorThatCannotBeIsSaidToWhy) {
   EXPECT_EQ(broker_->node.view.get()->topic(kGroupMetadataTopic), nullptr);
 }
 
+TEST_F(GroupHandlersTest, ACoordinatorThatMayHaveBeenReplacedServesNoOffsets) {
+  start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}});
+  make_topic("t");
+  lead_offsets();
+  commit("g", 60, 8);
+  AckHold& hold = broker_->replicas->ack_hold();
+  hold.set_times(Duration::seconds(1), Duration::seconds(18), loop().now());
+  hold.begin(loop().now());
+  EXPECT_EQ(fetch("g", 5)->response.error_code, ErrorCode::NONE) << "it has no witnesses";
+  hold.set_has_witnesses(true);
+  EXPECT_EQ(fetch("g", 5)->response.error_code, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) << "its heartbeats have stopped";
+  hold.set_heartbeat_interval(Duration::seconds(2));
+  EXPECT_EQ(fetch("g", 5)->response.error_code, ErrorCode::NONE) << "its witnesses have a longer silence";
+  hold.set_heartbeat_interval(Duration::millis(100));
+  loop().advance(Duration::seconds(2));
+  ASSERT_EQ(fetch("g", 5)->response.topics[0].partitions[0].committed_offset, Offset(60));
+  broker_->replicas->on_registration_lost(cluster_.epoch(1));
+  EXPECT_EQ(fetch("g", 5)->response.error_code, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) << "its session has expired";
+}
+
 // The controller of this fixture changes the view directly, so the coordinator misses the deletion, like one that was away.
 TEST_F(GroupHandlersTest, ARecreatedTopicDoesNotInheritOffsets) {
   start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}});
@@ -285,6 +305,8 @@ TEST_F(GroupHandlersTest, OffsetsInATransactionHaveTheTopicMade) {
   ASSERT_NE(broker_->node.view.get()->topic(kGroupMetadataTopic), nullptr);
   EXPECT_EQ(add(), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) << "how many partitions there are is read now";
   EXPECT_EQ(add(), ErrorCode::NONE);
+  broker_->replicas->on_registration_lost(cluster_.epoch(1));
+  EXPECT_EQ(add(), ErrorCode::NOT_COORDINATOR) << "a repetition writes nothing, but another coordinator may have ended the transaction";
 }
 
 TEST_F(GroupHandlersTest, OffsetsOfVersionZeroLieInZookeeper) {

@@ -16,11 +16,14 @@ void handle(CallPtr call, Decoded<PeerHeartbeatRequest> decoded, const BrokerIde
             ReplicaTable& replicas, HeartbeatResponder& responder) {
   if (decoded.request.broker_id != identity.id)
     return refuse<PeerHeartbeatResponse>(std::move(call), ErrorCode::BROKER_NOT_AVAILABLE);
-  if (const BrokerId busy = decoded.request.busy_broker_id; busy.value >= 0)
+  const Duration wait = Duration::millis(decoded.request.wait_ms);
+  if (const BrokerId busy = decoded.request.busy_broker_id; busy.value >= 0) {
     responder.on_busy_notice(busy);
-  else
+  } else {
+    replicas.ack_hold().set_heartbeat_interval(wait);
     replicas.ack_hold().on_heartbeat(call->loop().now());
-  responder.respond_after(Duration::millis(decoded.request.wait_ms), std::move(call));
+  }
+  responder.respond_after(wait, std::move(call));
 }
 
 }  // namespace

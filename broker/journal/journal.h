@@ -117,6 +117,8 @@ class Journal {
   void when_committed(Done done);
   // True if applied records cannot be committed before more replicas are in sync, so that when_committed() would wait for an unlimited time.
   bool is_stalled() const;
+  // True if another coordinator may have newer state. Writes need no such check, because its followers would not replicate them.
+  bool may_be_outdated() const { return phase_ == Phase::active && log_->may_be_deposed(); }
 
   // Deletes the committed records below `end`. It fails during a load, which would otherwise skip records between two of its reads.
   Status delete_before(Offset end);

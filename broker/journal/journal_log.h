@@ -51,6 +51,8 @@ class JournalLog {
 
   // Any thread. True if this broker leads with fewer in-sync replicas than min.insync.replicas. The high watermark does not advance then.
   virtual bool is_under_min_isr() = 0;
+  // Any thread. True if another broker may have become the leader without this one knowing.
+  virtual bool may_be_deposed() = 0;
 };
 
 using JournalLogPtr = std::shared_ptr<JournalLog>;

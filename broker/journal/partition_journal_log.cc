@@ -101,9 +101,15 @@ Status PartitionJournalLog::delete_before(Offset end) {
 
 bool PartitionJournalLog::is_under_min_isr() { return partition_->permit_append(kAcksAll).code() == ErrorCode::NOT_ENOUGH_REPLICAS; }
 
+// Appends are rejected from the loss of the broker's registration until the controller confirms the leadership. AckHold covers the time before the
+// broker learns of that loss.
+bool PartitionJournalLog::may_be_deposed() {
+  return ack_hold_.may_have_missed_failover(clock_.now()) || partition_->permit_append(kAcksAll).code() == ErrorCode::NOT_LEADER_OR_FOLLOWER;
+}
+
 JournalLogPtr PartitionJournalLogs::find(const TopicPartition& partition) {
   PartitionPtr found = replicas_.find(partition.topic, partition.partition);
-  return found ? std::make_shared<PartitionJournalLog>(std::move(found), clock_) : nullptr;
+  return found ? std::make_shared<PartitionJournalLog>(std::move(found), replicas_.ack_hold(), clock_) : nullptr;
 }
 
 }  // namespace quokka

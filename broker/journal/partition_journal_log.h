@@ -9,16 +9,18 @@ namespace quokka {
 class PartitionJournalLog final : public JournalLog {
  public:
   // `clock` tells the time of validation.
-  PartitionJournalLog(PartitionPtr partition, Loop& clock) : partition_(std::move(partition)), clock_(clock) {}
+  PartitionJournalLog(PartitionPtr partition, AckHold& ack_hold, Loop& clock) : partition_(std::move(partition)), ack_hold_(ack_hold), clock_(clock) {}
 
   Result<Appended> append(LeaderEpoch epoch, std::vector<uint8_t> batch, TransactionGuard guard, Reached committed) override;
   void await_high_watermark(LeaderEpoch epoch, Offset end, Reached reached) override;
   Result<Chunk> read(LeaderEpoch epoch, std::optional<Offset> from, size_t bytes_max) override;
   Status delete_before(Offset end) override;
   bool is_under_min_isr() override;
+  bool may_be_deposed() override;
 
  private:
   const PartitionPtr partition_;
+  AckHold& ack_hold_;
   Loop& clock_;
   std::shared_ptr<FetchWaiter> wait_;  // for the high watermark: a partition drops waiters that it alone knows
 };

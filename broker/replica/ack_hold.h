@@ -45,6 +45,17 @@ class AckHold {
   // Holds acks=1 for twice the silence.
   void begin(MonoTime now) { until_us_ = now.us + 2 * silence_us_; }
 
+  // Without witnesses, as with fewer than three live brokers, this broker cannot be suspected.
+  void set_has_witnesses(bool has_witnesses) { has_witnesses_ = has_witnesses; }
+  // The interval that a witness has asked for last. It follows that broker's silence.
+  void set_heartbeat_interval(Duration interval) { heartbeat_interval_us_ = interval.us; }
+  // Returns true if a failover may have happened that this broker has not heard of. If the
+  // witnesses have a much longer silence, every heartbeat is late, and a hold proves nothing.
+  bool may_have_missed_failover(MonoTime now) {
+    if (!has_witnesses_ || heartbeat_interval_us_ > silence_us_ / 3) return false;
+    return until(now) > now || is_cut_off(now);
+  }
+
   // Returns the end of the latest hold, at which the caller must ask again. The first caller after
   // a pause of the process begins the hold, because no timer has run yet.
   MonoTime until(MonoTime now) {
@@ -61,6 +72,8 @@ class AckHold {
  private:
   static constexpr int64_t kNone = INT64_MIN;
 
+  std::atomic<bool> has_witnesses_{false};
+  std::atomic<int64_t> heartbeat_interval_us_{0};
   std::atomic<int64_t> silence_us_{0};
   std::atomic<int64_t> session_timeout_us_{0};
   std::atomic<int64_t> last_heartbeat_us_{kNone};

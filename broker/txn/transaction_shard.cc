@@ -52,6 +52,7 @@ void TransactionShard::end(const EndTransaction& end, Done done) { perform(core_
 
 void TransactionShard::verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
                               Function<void(std::vector<ErrorCode>)> done) {
+  if (journal_.may_be_outdated()) return done(std::vector<ErrorCode>(partitions.size(), ErrorCode::NOT_COORDINATOR));
   std::vector<ErrorCode> errors = core_.verify(id, producer, partitions);
   journal_.when_committed([errors = std::move(errors), done = std::move(done)](ErrorCode error) mutable {
     if (error != ErrorCode::NONE) errors.assign(errors.size(), wait_error(error));
@@ -88,6 +89,11 @@ void TransactionShard::perform(TransactionEffects effects, bool settled) {
     // CONCURRENT_TRANSACTIONS is the answer just because something is not committed.
     if (settled || answer.error == ErrorCode::CONCURRENT_TRANSACTIONS) {
       node.mapped()(answer);
+      continue;
+    }
+    // A replaced coordinator would take the next transaction's EndTxn for a retry, and report a commit that never happens.
+    if (effects.writes.empty() && journal_.may_be_outdated()) {
+      node.mapped()({ErrorCode::NOT_COORDINATOR, {}});
       continue;
     }
     journal_.when_committed([answer = answer, done = std::move(node.mapped())](ErrorCode error) mutable {

@@ -73,6 +73,7 @@ class LogInMemory final : public JournalLog {
     return {};
   }
   bool is_under_min_isr() override { return refuse == ErrorCode::NOT_ENOUGH_REPLICAS; }
+  bool may_be_deposed() override { return !leads; }
 
   void put(std::vector<uint8_t> data) {
     const Offset base = end();

@@ -38,6 +38,7 @@ struct Log final : JournalLog {
   }
   Status delete_before(Offset) override { return {}; }
   bool is_under_min_isr() override { return false; }
+  bool may_be_deposed() override { return false; }
   void commit() {
     for (Reached& each : std::exchange(waiting, {})) each(ErrorCode::NONE);
   }
