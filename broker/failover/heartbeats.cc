@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/peers/refused_broker.h"
+#include "broker/replica/replica_table.h"
 #include "coord/failover/witness_ring.h"
 #include "protocol/base/log.h"
 #include "protocol/base/timer_grid.h"
@@ -22,15 +23,17 @@ Heartbeats::Heartbeats(NodeContext& context, Task changed)
 
 void Heartbeats::update(FailoverTiming timing) {
   const ClusterViewPtr view = context_.view().get();
-  if (timing == timing_ && view->revision() == view_revision_) return;
+  if (timing == timing_ && view->brokers_digest() == brokers_digest_) return;
   if (timing != std::exchange(timing_, timing)) {
     // The heartbeats in flight and the next check have the former interval, which may be long.
     links_.clear();
     check_.cancel();
   }
-  view_revision_ = view->revision();
+  brokers_digest_ = view->brokers_digest();
   const std::vector<Incarnation> subjects =
       timing.is_on() ? watched_by(context_.self(), view->brokers()) : std::vector<Incarnation>();
+  // A broker that watches others is also watched.
+  context_.services().get<ReplicaTable>().ack_hold().set_has_witnesses(!subjects.empty());
   detector_.watch(subjects, suspects_max(view->brokers()), timing, context_.loop().now());
   std::erase_if(links_, [&](const auto& each) {
     return std::ranges::find(subjects, each.first) == subjects.end();

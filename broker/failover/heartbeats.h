@@ -44,7 +44,7 @@ class Heartbeats {
   NodeContext& context_;
   Task changed_;
   FailoverTiming timing_;
-  uint64_t view_revision_ = 0;
+  int64_t brokers_digest_ = 0;
   Detector detector_;
   BusyNotices busy_notices_{context_};
   std::map<Incarnation, std::unique_ptr<Link>> links_;

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/handlers/testing/broker_for_test.h"
+#include "coord/view/digest.h"
 #include "coord/znodes/paths.h"
 #include "protocol/messages/leader_and_isr.h"
 #include "protocol/messages/stop_replica.h"
@@ -103,6 +104,25 @@ TEST_F(ControlRequestsTest, OnlyAControllerThatAsksLearnsTheNewestEpoch) {
   EXPECT_EQ(of_kafka->bytes.size(), 3u) << "an error code and no tagged field";
   brokers[0].registration = BrokerEpoch(50);
   EXPECT_EQ((*broker_->ask<UpdateMetadataResponse>(handle_update_metadata, request, 8))->newest_controller_epoch, ControllerEpoch(5));
+}
+
+TEST_F(ControlRequestsTest, AnUpdateMayKeepTheBrokersAndReturnsTheDigestsOfTheView) {
+  std::vector<UpdateMetadataRequest::UpdateMetadataBroker> brokers(1);
+  UpdateMetadataRequest request;
+  request.controller_epoch = ControllerEpoch(5);
+  request.live_brokers = brokers;
+  EXPECT_EQ(broker_->ask<UpdateMetadataResponse>(handle_update_metadata, request, 8)->bytes.size(), 3u) << "Kafka gets no tagged field";
+  request.live_brokers = {};
+  const std::vector<UpdateMetadataRequest::UpdateMetadataPartitionState> states(1);
+  const std::vector<UpdateMetadataRequest::UpdateMetadataTopicState> topics{{"missed", TopicId{2, 2}, states}};
+  request.topic_states = topics;
+  request.keeps_brokers = request.asks_for_partitions_digest = true;
+  const auto answer = broker_->ask<UpdateMetadataResponse>(handle_update_metadata, request, 8);
+  const ClusterViewPtr view = broker_->node.view.get();
+  EXPECT_TRUE(view->is_live(brokers[0].id));
+  EXPECT_EQ(view->topic("missed"), nullptr) << "its other partitions were omitted";
+  EXPECT_EQ((*answer)->brokers_digest, brokers_digest(view->brokers()));
+  EXPECT_EQ((*answer)->partitions_digest, partitions_digest(*view));
 }
 
 TEST_F(ControlRequestsTest, H31AnEarlierControllerIsRefusedWhileZookeeperCannotTell) {

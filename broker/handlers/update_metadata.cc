@@ -15,7 +15,9 @@
 #include "broker/queues/state/share_coordinator.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/controller/runner.h"
+#include "coord/controller/runner/update_of_request.h"
 #include "coord/view/cluster_view.h"
+#include "coord/view/digest.h"
 #include "protocol/messages/update_metadata.h"
 
 namespace quokka {
@@ -34,61 +36,14 @@ struct Parts {
   Traffic& traffic;
 };
 
-using State = UpdateMetadataRequest::UpdateMetadataPartitionState;
-using Broker = UpdateMetadataRequest::UpdateMetadataBroker;
-
-PartitionView partition_of(const State& state) {
-  PartitionView view;
-  view.index = state.partition_index;
-  view.leader = state.leader;
-  view.leader_epoch = state.leader_epoch;
-  view.controller_epoch = state.controller_epoch;
-  view.partition_epoch = PartitionEpoch(state.zk_version);
-  view.isr.assign(state.isr.begin(), state.isr.end());
-  view.replicas.assign(state.replicas.begin(), state.replicas.end());
-  view.offline_replicas.assign(state.offline_replicas.begin(), state.offline_replicas.end());
-  view.recovering = state.is_recovering;
-  view.eligibility = {{state.elr.begin(), state.elr.end()}, {state.last_known_elr.begin(), state.last_known_elr.end()}};
-  for (const auto& log : state.logs) view.logs.push_back({log.broker, log.last_epoch, log.end, static_cast<LogIntegrity>(log.integrity)});
-  for (const auto& full : state.full_replicas) view.full_replicas.push_back({full.broker, static_cast<SpaceLevel>(full.space_level)});
-  return view;
-}
-
-BrokerView broker_of(const Broker& broker, int16_t version) {
-  static constexpr std::string_view kProtocols[] = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
-  BrokerView view;
-  view.id = broker.id;
-  view.registration = broker.registration;
-  view.has_heartbeats = broker.has_heartbeats;
-  view.is_suspected = broker.is_suspected;
-  if (broker.rack && version >= 2) view.rack = std::string(*broker.rack);
-  if (version == 0) view.endpoints.push_back({"PLAINTEXT", std::string(broker.v0_host), broker.v0_port, 0});
-  for (const auto& endpoint : broker.endpoints) {
-    const auto protocol = static_cast<size_t>(endpoint.security_protocol);
-    std::string listener(endpoint.listener);
-    if (version < 3 && protocol < std::size(kProtocols)) listener = kProtocols[protocol];
-    view.endpoints.push_back({std::move(listener), std::string(endpoint.host), endpoint.port, endpoint.security_protocol});
-  }
-  return view;
-}
-
-ClusterUpdate update_of(const UpdateMetadataRequest& request, int16_t version) {
-  ClusterUpdate update;
-  update.controller = request.controller_id;
-  update.controller_epoch = request.controller_epoch;
-  for (const Broker& broker : request.live_brokers) update.brokers.push_back(broker_of(broker, version));
-  for (const auto& topic : request.topic_states) {
-    TopicView view;
-    view.name = topic.topic_name;
-    view.id = topic.topic_id;
-    for (const State& state : topic.partition_states) view.partitions.push_back(partition_of(state));
-    update.topics.push_back(std::move(view));
-  }
-  for (const State& state : request.ungrouped_partition_states) {
-    if (update.topics.empty() || update.topics.back().name != state.topic_name) update.topics.push_back({std::string(state.topic_name), {}, {}});
-    update.topics.back().partitions.push_back(partition_of(state));
-  }
-  return update;
+// A new controller has omitted partitions that it expects this broker to have. If a topic lacks them, producers would hash their keys over too few
+// partitions. Such a topic waits for the complete update that the wrong digest causes.
+void drop_incomplete_topics(const ClusterView& view, ClusterUpdate& update) {
+  std::erase_if(update.topics, [&](const TopicView& topic) {
+    const TopicView* known = view.topic(topic.name);
+    if (known == nullptr || known->id != topic.id) return true;
+    return std::any_of(topic.partitions.begin(), topic.partitions.end(), [&](const PartitionView& each) { return !known->partition(each.index); });
+  });
 }
 
 // Adds the deletion of each topic that the view has and the update lacks. Returns their names.
@@ -122,30 +77,32 @@ void forget_old_topics(const Parts& parts, const ClusterView& before, const Clus
   if (is_any_replaced) parts.groups.on_topics_replaced();
 }
 
-// Quokka's controllers ask for the tagged field of the response by tagging the live brokers with their registrations. Every release that reads the
-// field does that.
-bool asks_for_newest_epoch(const UpdateMetadataRequest& request) {
-  return std::ranges::any_of(request.live_brokers, [](const Broker& broker) { return broker.registration.value >= 0; });
+// Quokka's controllers tag the live brokers with their registrations, and only they get the tagged fields of the response.
+bool is_from_quokka(const UpdateMetadataRequest& request) {
+  return request.keeps_brokers || std::ranges::any_of(request.live_brokers, [](const auto& broker) { return broker.registration.value >= 0; });
 }
 
 void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request, ErrorCode fence) {
   UpdateMetadataResponse response;
   response.error_code = fence;
-  if (fence == ErrorCode::STALE_CONTROLLER_EPOCH && asks_for_newest_epoch(request)) response.newest_controller_epoch = parts.control.newest_epoch();
+  if (fence == ErrorCode::STALE_CONTROLLER_EPOCH && is_from_quokka(request)) response.newest_controller_epoch = parts.control.newest_epoch();
   if (response.error_code == ErrorCode::NONE) {
     const ClusterViewPtr before = parts.view.get();
     ClusterUpdate update = update_of(request, call->version());
+    if (request.asks_for_partitions_digest) drop_incomplete_topics(*before, update);
     const std::set<std::string> unlisted = request.has_all_topics ? drop_unlisted_topics(*before, update) : std::set<std::string>();
     const ViewChanges changes = parts.view.apply(update);
     if (!changes.brokers_gone.empty() || !changes.brokers_come.empty()) parts.replicas.on_live_brokers(parts.view.get()->brokers());
     // Quokka's controllers log their changes themselves, with the exact causes.
-    if (!asks_for_newest_epoch(request)) parts.replicas.log_observed_changes(*before, *parts.view.get(), changes.changed);
+    if (!is_from_quokka(request)) parts.replicas.log_observed_changes(*before, *parts.view.get(), changes.changed);
     parts.replicas.on_states(update.topics);
     parts.groups.on_view();
     parts.transactions.on_view();
     parts.shares.on_view();
     forget_old_topics(parts, *before, update, unlisted, changes.deleted);
     parts.controller.view_changed();
+    if (is_from_quokka(request)) response.brokers_digest = parts.view.get()->brokers_digest();
+    if (request.asks_for_partitions_digest) response.partitions_digest = partitions_digest(*parts.view.get());
   }
   reply(std::move(call), response);
 }

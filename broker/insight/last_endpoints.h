@@ -20,7 +20,7 @@ class LastEndpoints {
 
   void update(const ClusterView& view) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
-    if (std::exchange(revision_, view.revision()) == view.revision()) return;
+    if (std::exchange(digest_, view.brokers_digest()) == view.brokers_digest()) return;
     for (const BrokerView& each : view.brokers()) endpoints_[each.id] = each.endpoints;
     while (endpoints_.size() > kBrokersMax) endpoints_.erase(endpoints_.begin());
   }
@@ -33,7 +33,7 @@ class LastEndpoints {
 
  private:
   mutable Mutex mutex_;
-  uint64_t revision_ GUARDED_BY(mutex_) = 0;  // of the last view
+  int64_t digest_ GUARDED_BY(mutex_) = 0;  // of the brokers in the last view
   std::map<BrokerId, std::vector<Endpoint>> endpoints_ GUARDED_BY(mutex_);
 };
 

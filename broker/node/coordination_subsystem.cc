@@ -171,6 +171,7 @@ znodes::Broker CoordinationSubsystem::registration_of(
   znode.has_kafka4_features =
       context_.config().inter_broker_protocol_version == kNewestProtocolVersion;
   znode.has_eligibility = true;
+  znode.has_metadata_digests = true;
   znode.has_heartbeats = true;
   znode.has_tiering = context_.config().remote_log_storage_system_enable;
   return znode;

@@ -97,10 +97,10 @@ void ProtocolVersionSubsystem::tick() {
   std::vector<BrokerId> live;
   std::vector<BrokerId> newcomers;
   const ClusterViewPtr view = context_.view().get();
+  if (std::exchange(checked_digest_, view->brokers_digest()) == view->brokers_digest()) return;
   for (const BrokerView& broker : view->brokers()) {
     live.push_back(broker.id);
-    if (std::ranges::find(checked_brokers_, broker.id) == checked_brokers_.end())
-      newcomers.push_back(broker.id);
+    if (!std::ranges::binary_search(checked_brokers_, broker.id)) newcomers.push_back(broker.id);
   }
   checked_brokers_ = std::move(live);
   if (newcomers.empty()) return;

@@ -37,7 +37,8 @@ class ProtocolVersionSubsystem final : public Subsystem {
   MonoTime give_up_at_;
   bool has_kafka3_log_directory_ = false;
   bool has_logged_wait_ = false;
-  std::vector<BrokerId> checked_brokers_;
+  std::vector<BrokerId> checked_brokers_;  // ascending
+  int64_t checked_digest_ = 0;
   bool is_checking_ = false;
 };
 

@@ -16,7 +16,7 @@ Effects ControllerCore::handle(const ControllerEvent& event) {
                      reassignments_.is_at_rest() && repairs_.empty(),
                  "the event before has not ended");
     unclean_.clear();
-    may_postpone_metadata_ = false;
+    outbox_.allow_postponing(false);
     suspected_.forget_reports();
   }
   return std::visit([this](const auto& each) { return on(each); }, event);
@@ -55,8 +55,7 @@ Effects ControllerCore::on(const ControllerElected& event) {
   remove_preferred_election_ = true;
   reassignments_.request_by_znode(event.reassignments);
   reassignments_.resume_all();
-  for (const auto& [name, topic] : picture_.topics())
-    for (const auto& [index, partition] : topic.partitions) outbox_.metadata({name, index});
+  outbox_.begin_term();
   next_imbalance_check_ = event.now + config_.leader_imbalance_first_check;
   Effects effects = next();
   if (config_.auto_leader_rebalance) effects.wake_at = next_imbalance_check_;
@@ -202,7 +201,7 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
   const LiveBroker* known = picture_.broker(event.broker);
   if (known == nullptr || known->epoch != event.broker_epoch) return next();
   outbox_.on_leader_responded(event.broker);
-  may_postpone_metadata_ = event.may_postpone_metadata;
+  outbox_.allow_postponing(event.may_postpone_metadata);
   for (const auto& [tp, answer] : event.partitions) {
     if (picture_.partition(tp) == nullptr) continue;
     eligible_.on_log(tp.topic, answer.log);
@@ -371,13 +370,20 @@ Effects ControllerCore::on(const PartitionStatesRepaired& event) {
 Effects ControllerCore::on(const AlterPartitionRequested& event) {
   const AlterIsrRequest& request = event.request;
   alter_answer_.emplace();
-  may_postpone_metadata_ = event.may_postpone_metadata;
+  outbox_.allow_postponing(event.may_postpone_metadata);
   const LiveBroker* known = picture_.broker(request.broker);
   if (known == nullptr || known->epoch != request.broker_epoch) {
     alter_answer_->error = ErrorCode::STALE_BROKER_EPOCH;
     return next();
   }
   Effects effects;
+  propose_isr_changes(effects, request);
+  for (const AlterIsrRequest& other : event.merged) propose_isr_changes(effects, other);
+  if (effects.has_writes()) return effects;
+  return next();
+}
+
+void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest& request) {
   for (const AlterIsr& asked : request.partitions) {
     AlterIsrAnswer::Partition answer{
         asked.topic, asked.topic_id, asked.partition, ErrorCode::NONE, {}};
@@ -422,12 +428,15 @@ Effects ControllerCore::on(const AlterPartitionRequested& event) {
     }
     alter_answer_->partitions.push_back(std::move(answer));
   }
-  if (effects.has_writes()) return effects;
-  return next();
 }
 
 Effects ControllerCore::on(const PostponedMetadataDue&) {
   outbox_.release_postponed();
+  return next();
+}
+
+Effects ControllerCore::on(const MetadataOutdated& event) {
+  outbox_.repeat_metadata_to(event.brokers);
   return next();
 }
 
@@ -485,6 +494,7 @@ Effects ControllerCore::on(const LogInquiryHalfOver&) {
 }
 
 Effects ControllerCore::on(const ReassignmentsRequested& event) {
+  outbox_.allow_postponing(event.may_postpone_metadata);
   reassignments_.request(event.requests);
   return next();
 }

@@ -133,6 +133,7 @@ class ControllerCore {
   Effects on(const LeaderImbalanceCheckDue& event);
   Effects on(const LogInquiryHalfOver& event);
   Effects on(const PostponedMetadataDue& event);
+  Effects on(const MetadataOutdated& event);
   Effects on(const UncleanElectionsAllowed& event);
   Effects on(const WritesFinished& event);
 
@@ -180,6 +181,7 @@ class ControllerCore {
   void repair_topic(const TopicAssignment& read);
   void forget_topic(const std::string& name);
   void request_deletions(const std::set<std::string>& names);
+  void propose_isr_changes(Effects& effects, const AlterIsrRequest& request);
   ErrorCode raise_leader_epoch(Effects& effects, BrokerId leader, const TopicPartition& tp,
                                const AlterIsr& asked);
 
@@ -214,7 +216,6 @@ class ControllerCore {
   std::vector<std::string> void_deletions_;
   bool remove_preferred_election_ = false;
   std::optional<AlterIsrAnswer> alter_answer_;
-  bool may_postpone_metadata_ = false;
   std::optional<BrokerId> shutdown_;  // the broker that asked for a controlled shutdown
 };
 

@@ -341,14 +341,14 @@ std::optional<StateChange> ControllerCore::describe_change(const Proposal& propo
 }
 
 // Clients need a new leader at once. A broker that has not heard of an ISR expansion only
-// underrates the partition's health. The removal of a suspect also raises the leader epoch, so
-// consumers that check it retry until the update, but producers go on.
+// underrates the partition's health. The removal of a suspect and the steps of a reassignment also
+// raise the leader epoch, so consumers that check it retry until the update, but producers go on.
 bool ControllerCore::can_metadata_wait(const Proposal& proposal) const {
   const std::optional<LeaderAndIsr>& before = picture_.partition(proposal.tp)->state;
   const LeaderAndIsr& after = proposal.state;
-  if (!may_postpone_metadata_ || !before || after.leader != before->leader ||
-      after.isr == before->isr)
-    return false;
+  if (!before || after.leader != before->leader) return false;
+  if (proposal.cause == Cause::reassignment) return true;
+  if (after.isr == before->isr) return false;
   return std::ranges::all_of(difference(before->isr, after.isr),
                              [&](BrokerId id) { return picture_.is_suspected(id, proposal.tp); });
 }

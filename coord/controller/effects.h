@@ -72,10 +72,14 @@ struct RemovalRecordWrite {
 // UpdateMetadata: all live brokers, and the partitions of `update`. Serialised once for all
 // receivers.
 struct MetadataSend {
-  std::vector<std::pair<BrokerId, BrokerEpoch>> to;
-  std::shared_ptr<const ClusterUpdate> update;
+  std::vector<std::pair<BrokerId, BrokerEpoch>> to{};
+  std::shared_ptr<const ClusterUpdate> update{};
   // If set, the receiver drops all other topics, which were deleted while it was offline.
   bool has_all_topics = false;
+  bool begins_term = false;  // a new controller sends the states of all partitions
+  // Only MetadataDeltas sets these, for the receivers that have the rest.
+  bool omits_brokers = false;
+  bool omits_partitions = false;
 };
 
 struct LeaderAndIsrSend {

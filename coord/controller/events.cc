@@ -103,6 +103,7 @@ struct Describer {
   void operator()(const AlterPartitionRequested& event) const {
     out << "AlterPartitionRequested: leader " << event.request.broker << "@"
         << event.request.broker_epoch << ", " << listed(event.request.partitions);
+    if (!event.merged.empty()) out << ", and " << event.merged.size() << " other leaders";
   }
   void operator()(const ReassignmentsRequested& event) const {
     out << "ReassignmentsRequested: " << listed(event.requests);
@@ -122,6 +123,9 @@ struct Describer {
   }
   void operator()(const LeaderImbalanceCheckDue&) const { out << "LeaderImbalanceCheckDue"; }
   void operator()(const PostponedMetadataDue&) const { out << "PostponedMetadataDue"; }
+  void operator()(const MetadataOutdated& event) const {
+    out << "MetadataOutdated: " << listed(event.brokers);
+  }
   void operator()(const LogInquiryHalfOver&) const { out << "LogInquiryHalfOver"; }
   void operator()(const UncleanElectionsAllowed& event) const {
     out << "UncleanElectionsAllowed: " << listed(event.topics);

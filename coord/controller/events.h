@@ -35,7 +35,8 @@ namespace quokka {
 struct LiveBroker {
   BrokerView view;
   BrokerEpoch epoch;
-  bool has_eligibility = false;  // see znodes::Broker
+  bool has_eligibility = false;       // see znodes::Broker
+  bool has_metadata_digests = false;  // see znodes::Broker
 };
 
 // The content of /brokers/topics/<topic>.
@@ -184,12 +185,21 @@ struct AlterIsrRequest {
 // A leader proposes ISR changes (AlterPartition). The response is Effects::alter_answer.
 struct AlterPartitionRequested {
   AlterIsrRequest request;
-  // Allows the controller to delay the UpdateMetadata for an ISR expansion or for the removal of a
-  // suspect. It is sent with the next other update, or at the event PostponedMetadataDue.
+  // Allows the controller to delay the UpdateMetadata for an ISR expansion, the removal of a
+  // suspect or a step of a reassignment. It is sent with the next other update, or at the event
+  // PostponedMetadataDue.
   bool may_postpone_metadata = false;
+  // Requests of other leaders, whose states are written together with those of `request`. Their
+  // partitions follow its partitions in the response. None of them may fail as a whole.
+  std::vector<AlterIsrRequest> merged{};
 };
 
 struct PostponedMetadataDue {};
+
+// These brokers lack metadata that the runner has omitted from their UpdateMetadata requests.
+struct MetadataOutdated {
+  std::set<BrokerId> brokers;
+};
 
 // One partition of AlterPartitionReassignments (KIP-455).
 struct ReassignRequest {
@@ -208,6 +218,7 @@ struct ReassignRequest {
 // reassignments continue afterwards. If a partition is listed twice, the last entry wins.
 struct ReassignmentsRequested {
   std::vector<ReassignRequest> requests;
+  bool may_postpone_metadata = false;  // as in AlterPartitionRequested
 };
 
 enum class ElectionType { preferred, unclean };
@@ -282,13 +293,15 @@ struct WritesFinished {
   std::vector<StateOutcome> outcomes;
 };
 
-using ControllerEvent = std::variant<
-    ControllerElected, BrokersChanged, TopicsChanged, TopicChanged, TopicDeletionsRequested,
-    PartitionStatesRepaired, PreferredElectionRequested, ReassignmentZnodeChanged,
-    UncleanElectionEnabled, LogDirsFailed, MaintenanceChanged, RetiredBrokersChanged,
-    SuspicionsChanged, ControlledShutdownRequested, AlterPartitionRequested, ReassignmentsRequested,
-    ElectionsRequested, LeaderAndIsrAnswered, StopReplicaAnswered, LeaderImbalanceCheckDue,
-    LogInquiryHalfOver, PostponedMetadataDue, UncleanElectionsAllowed, WritesFinished>;
+using ControllerEvent =
+    std::variant<ControllerElected, BrokersChanged, TopicsChanged, TopicChanged,
+                 TopicDeletionsRequested, PartitionStatesRepaired, PreferredElectionRequested,
+                 ReassignmentZnodeChanged, UncleanElectionEnabled, LogDirsFailed,
+                 MaintenanceChanged, RetiredBrokersChanged, SuspicionsChanged,
+                 ControlledShutdownRequested, AlterPartitionRequested, ReassignmentsRequested,
+                 ElectionsRequested, LeaderAndIsrAnswered, StopReplicaAnswered,
+                 LeaderImbalanceCheckDue, LogInquiryHalfOver, PostponedMetadataDue,
+                 MetadataOutdated, UncleanElectionsAllowed, WritesFinished>;
 
 // Returns the event's name and main fields, such as "BrokersChanged: 1@101, 2@102". Long lists are
 // abbreviated.

@@ -278,7 +278,7 @@ void OngoingReassignments::on_assignments_written() {
 }
 
 void OngoingReassignments::finish(const TopicPartition& tp) {
-  outbox_.metadata(tp);
+  outbox_.postpone_metadata(tp);
   const Replicas& replicas = picture_.partition(tp)->assignment.replicas;
   const auto requested = requested_.find(tp);
   if (requested == requested_.end() || requested->second != replicas) return;

@@ -21,12 +21,11 @@ std::set<BrokerId> all_brokers(const Picture& picture) {
 }
 
 void add_metadata(std::vector<Send>& sends, const Picture& picture, const std::set<BrokerId>& to,
-                  ClusterUpdate update, bool has_all_topics = false) {
-  Receivers found = receivers(picture, to);
-  if (!found.empty())
-    sends.push_back(MetadataSend{std::move(found),
-                                 std::make_shared<const ClusterUpdate>(std::move(update)),
-                                 has_all_topics});
+                  ClusterUpdate update, MetadataSend send = {}) {
+  send.to = receivers(picture, to);
+  if (send.to.empty()) return;
+  send.update = std::make_shared<const ClusterUpdate>(std::move(update));
+  sends.emplace_back(std::move(send));
 }
 
 ClusterUpdate live_brokers(const Picture& picture, BrokerId controller, ControllerEpoch epoch) {
@@ -163,6 +162,45 @@ void Outbox::stop_replica(BrokerId to, const TopicPartition& tp, LeaderEpoch lea
   if (remove) leader_and_isr_[to].erase(tp);
 }
 
+std::vector<TopicView> Outbox::all_topics(bool with_deleting) const {
+  std::vector<TopicView> topics;
+  for (const auto& [name, topic] : picture_.topics()) {
+    if (!with_deleting && picture_.is_deleting(name)) continue;
+    for (const auto& [index, partition] : topic.partitions)
+      if (partition.state) add(topics, name, topic.id, partition_view({name, index}, partition));
+  }
+  return topics;
+}
+
+std::vector<TopicView> Outbox::changed_topics() const {
+  std::vector<TopicView> topics;
+  for (const TopicPartition& tp : metadata_) {
+    const PartitionPicture* partition = picture_.partition(tp);
+    if (partition == nullptr || !partition->state) continue;
+    add(topics, tp.topic, picture_.topic(tp.topic)->id, partition_view(tp, *partition));
+  }
+  return topics;
+}
+
+void Outbox::add_partition_states(std::vector<Send>& sends, ControllerEpoch epoch) {
+  if (live_brokers_changed_ || !metadata_.empty()) release_postponed();
+  std::vector<TopicView> topics = begins_term_ ? all_topics(true) : changed_topics();
+  if (live_brokers_changed_ || !topics.empty()) {
+    ClusterUpdate update = live_brokers(picture_, controller_, epoch);
+    update.topics = std::move(topics);
+    add_metadata(sends, picture_, all_brokers(picture_), std::move(update),
+                 {.begins_term = begins_term_});
+  }
+  if (!repeat_to_.empty()) {
+    ClusterUpdate update = live_brokers(picture_, controller_, epoch);
+    update.topics = all_topics(true);
+    add_metadata(sends, picture_, repeat_to_, std::move(update));
+  }
+  metadata_.clear();
+  repeat_to_.clear();
+  live_brokers_changed_ = begins_term_ = false;
+}
+
 std::vector<Send> Outbox::take_first(ControllerEpoch epoch) {
   std::vector<Send> sends;
   for (BrokerId id : everything_to_) live_brokers_to_.erase(id);
@@ -170,13 +208,8 @@ std::vector<Send> Outbox::take_first(ControllerEpoch epoch) {
     add_metadata(sends, picture_, live_brokers_to_, live_brokers(picture_, controller_, epoch));
   if (!everything_to_.empty()) {
     ClusterUpdate update = live_brokers(picture_, controller_, epoch);
-    for (const auto& [name, topic] : picture_.topics()) {
-      if (picture_.is_deleting(name)) continue;
-      for (const auto& [index, partition] : topic.partitions)
-        if (partition.state)
-          add(update.topics, name, topic.id, partition_view({name, index}, partition));
-    }
-    add_metadata(sends, picture_, everything_to_, std::move(update), true);
+    update.topics = all_topics(false);
+    add_metadata(sends, picture_, everything_to_, std::move(update), {.has_all_topics = true});
   }
   live_brokers_to_.clear();
   everything_to_.clear();
@@ -204,18 +237,7 @@ std::vector<Send> Outbox::take_last(ControllerEpoch epoch) {
     if (!send.topics.empty()) sends.push_back(std::move(send));
   }
 
-  if (live_brokers_changed_ || !metadata_.empty()) release_postponed();
-  std::vector<TopicView> topics;
-  for (const TopicPartition& tp : metadata_) {
-    const PartitionPicture* partition = picture_.partition(tp);
-    if (partition == nullptr || !partition->state) continue;
-    add(topics, tp.topic, picture_.topic(tp.topic)->id, partition_view(tp, *partition));
-  }
-  if (live_brokers_changed_ || !topics.empty()) {
-    ClusterUpdate update = live_brokers(picture_, controller_, epoch);
-    update.topics = std::move(topics);
-    add_metadata(sends, picture_, all_brokers(picture_), std::move(update));
-  }
+  add_partition_states(sends, epoch);
 
   for (auto& [to, partitions] : stop_replica_) {
     const LiveBroker* broker = picture_.broker(to);
@@ -226,8 +248,6 @@ std::vector<Send> Outbox::take_last(ControllerEpoch epoch) {
   }
 
   leader_and_isr_.clear();
-  metadata_.clear();
-  live_brokers_changed_ = false;
   forgotten_.clear();
   stop_replica_.clear();
   return sends;

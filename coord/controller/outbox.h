@@ -29,6 +29,10 @@ class Outbox {
   void live_brokers_to(BrokerId to) { live_brokers_to_.insert(to); }
   // Queues the live brokers and all partitions for a broker that has no metadata yet.
   void everything_to(BrokerId to) { everything_to_.insert(to); }
+  // Queues the states of all partitions for all brokers, as a new controller must.
+  void begin_term() { begins_term_ = true; }
+  // Queues the same for some brokers. Unlike after everything_to(), they keep unlisted topics.
+  void repeat_metadata_to(const std::set<BrokerId>& to) { repeat_to_.insert(to.begin(), to.end()); }
   // Queues the state of the partition for its live replicas, unless its topic is being deleted. The
   // replicas in `fresh` are flagged as new. A follower whose broker is shutting down gets
   // StopReplica instead, or nothing if it is new. `leader_before` is exempt, because it must become
@@ -40,8 +44,11 @@ class Outbox {
   // Queues the partition's state for the metadata caches of all brokers.
   void metadata(const TopicPartition& tp) { metadata_.insert(tp); }
   // Like metadata(), but the state is sent only together with other metadata for all brokers, or
-  // after release_postponed().
-  void postpone_metadata(const TopicPartition& tp) { postponed_.insert(tp); }
+  // after release_postponed(). That applies only while allow_postponing() has allowed it.
+  void postpone_metadata(const TopicPartition& tp) {
+    (may_postpone_ ? postponed_ : metadata_).insert(tp);
+  }
+  void allow_postponing(bool is_allowed) { may_postpone_ = is_allowed; }
   bool has_postponed() const { return !postponed_.empty(); }
   void release_postponed() {
     metadata_.merge(postponed_);
@@ -79,12 +86,18 @@ class Outbox {
   };
 
   PartitionView partition_view(const TopicPartition& tp, const PartitionPicture& partition) const;
+  std::vector<TopicView> all_topics(bool with_deleting) const;
+  std::vector<TopicView> changed_topics() const;
+  void add_partition_states(std::vector<Send>& sends, ControllerEpoch epoch);
 
   const Picture& picture_;
   const FullDisks& full_disks_;
   const BrokerId controller_;
   std::set<BrokerId> live_brokers_to_;
   std::set<BrokerId> everything_to_;
+  std::set<BrokerId> repeat_to_;
+  bool begins_term_ = false;
+  bool may_postpone_ = false;
   std::map<BrokerId, std::map<TopicPartition, bool>> leader_and_isr_;  // the value is is_new
   std::set<TopicPartition> metadata_, postponed_;
   std::map<BrokerId, std::map<TopicPartition, AwaitedLeader>> awaited_leaders_;

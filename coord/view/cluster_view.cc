@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "coord/view/digest.h"
+
 namespace quokka {
 namespace {
 
@@ -199,9 +201,10 @@ ClusterViewPtr ClusterView::after(const ClusterUpdate& update, ViewChanges& chan
   next->controller_ = update.controller;
   next->controller_epoch_ = update.controller_epoch;
 
-  if (update.brokers != *brokers_) {
+  if (!update.keeps_brokers && update.brokers != *brokers_) {
     auto brokers = std::make_shared<BrokerViews>(update.brokers);
     std::sort(brokers->begin(), brokers->end(), [](const BrokerView& a, const BrokerView& b) { return a.id < b.id; });
+    next->brokers_digest_ = quokka::brokers_digest(*brokers);
     next->brokers_ = std::move(brokers);
     for (const BrokerView& each : *brokers_)
       if (!next->is_live(each.id)) changes.brokers_gone.push_back(each.id);

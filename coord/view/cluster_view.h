@@ -88,6 +88,7 @@ struct ClusterUpdate {
   // Partitions replace those of the same index, with leader kLeaderDuringDelete they go; a topic goes with its last partition. A new non-zero
   // topic id under a known name is another topic: the partitions of the old one go.
   std::vector<TopicView> topics;
+  bool keeps_brokers = false;  // the live brokers have not changed, and `brokers` is ignored
 };
 
 // What an update did, for those who keep something per partition (coordinators drop offsets of deleted partitions, waiters look again).
@@ -113,6 +114,8 @@ class ClusterView {
 
   // Ascending by id.
   const BrokerViews& brokers() const { return *brokers_; }
+  // Changes only when the brokers do, so it is also a cache key. It is 0 until a broker is known.
+  int64_t brokers_digest() const { return brokers_digest_; }
   const BrokerView* broker(BrokerId id) const;
   bool is_live(BrokerId id) const { return broker(id) != nullptr; }
   // nullptr when the broker is not live or has no such listener.
@@ -159,6 +162,7 @@ class ClusterView {
   BrokerId controller_;
   ControllerEpoch controller_epoch_;
   std::shared_ptr<const BrokerViews> brokers_;
+  int64_t brokers_digest_ = 0;
   std::array<std::shared_ptr<const Shard>, kShards> by_name_;  // null: empty
   std::array<std::shared_ptr<const Shard>, kShards> by_id_;    // only topics with an id
   size_t topic_count_ = 0;

@@ -34,6 +34,7 @@ struct Broker {
   bool has_tiering = false;            // also ours: remote.log.storage.system.enable is true
   bool has_eligibility = false;        // also ours: it obeys eligible leader replicas and reports the integrity of its logs
   bool has_heartbeats = false;         // also ours: see BrokerView
+  bool has_metadata_digests = false;   // It accepts the omissions of MetadataDeltas.
 
   bool operator==(const Broker&) const = default;
 };

@@ -8,6 +8,7 @@
 // If the brokers are tagged, a response with STALE_CONTROLLER_EPOCH has the newest controller epoch that the receiver knows in its own tag 31.
 // Tags 24 to 26 of a partition are the logs of its live replicas while it is offline, and its eligible leader replicas. Tag 27 lists its replicas on
 // full disks. Tags 29 and 30 of a broker are BrokerView::has_heartbeats and BrokerView::is_suspected.
+// Tags 29 and 30 of the request and of the response let the controller omit what the receiver has (MetadataDeltas).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -75,6 +76,8 @@ struct UpdateMetadataRequest {
   Array<UpdateMetadataTopicState> topic_states;
   Array<UpdateMetadataBroker> live_brokers;
   bool has_all_topics = false;
+  bool asks_for_partitions_digest = false;
+  bool keeps_brokers = false;
 };
 
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataReplicaLog& m) {
@@ -133,6 +136,8 @@ inline void fields(Codec& c, UpdateMetadataRequest& m) {
   c.field(m.ungrouped_partition_states, "ungrouped_partition_states", until(4));
   c.field(m.topic_states, "topic_states", since(5));
   c.field(m.live_brokers, "live_brokers");
+  c.tag(m.asks_for_partitions_digest, 29, "asks_for_partitions_digest", since(6));
+  c.tag(m.keeps_brokers, 30, "keeps_brokers", since(6));
   c.tag(m.has_all_topics, 31, "has_all_topics", since(6).or_dropped());
 }
 
@@ -142,10 +147,14 @@ struct UpdateMetadataResponse {
   static constexpr int16_t kVersionMin = 0, kVersionMax = 8, kFlexibleFrom = 6;
   ErrorCode error_code = ErrorCode::NONE;
   ControllerEpoch newest_controller_epoch{-1};
+  int64_t partitions_digest = 0;
+  int64_t brokers_digest = 0;
 };
 
 inline void fields(Codec& c, UpdateMetadataResponse& m) {
   c.field(m.error_code, "error_code");
+  c.tag(m.partitions_digest, 29, "partitions_digest", since(6).or_dropped());
+  c.tag(m.brokers_digest, 30, "brokers_digest", since(6).or_dropped());
   c.tag(m.newest_controller_epoch, 31, "newest_controller_epoch", since(6).or_dropped());
 }
 

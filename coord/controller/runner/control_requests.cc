@@ -26,12 +26,15 @@ std::string encoded(const M& message, int16_t version) {
 // brought is_kraft.
 size_t broker_epoch_at(int16_t version) { return version >= 8 ? 9 : 8; }
 
-std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, int16_t version) {
+std::string update_metadata(const MetadataSend& send, int16_t version) {
+  const ClusterUpdate& update = *send.update;
   using Message = UpdateMetadataRequest;
   Message message;
   message.controller_id = update.controller;
   message.controller_epoch = update.controller_epoch;
-  message.has_all_topics = has_all_topics;
+  message.has_all_topics = send.has_all_topics;
+  message.keeps_brokers = send.omits_brokers;
+  message.asks_for_partitions_digest = send.omits_partitions;
 
   std::vector<std::vector<Message::UpdateMetadataPartitionState>> partitions(update.topics.size());
   std::vector<std::vector<Message::UpdateMetadataReplicaLog>> logs;
@@ -69,6 +72,7 @@ std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, in
     topics[i].partition_states = partitions[i];
   }
   message.topic_states = topics;
+  if (send.omits_brokers) return encoded(message, version);
 
   std::vector<std::vector<Message::UpdateMetadataBroker::UpdateMetadataEndpoint>> endpoints(update.brokers.size());
   std::vector<Message::UpdateMetadataBroker> brokers(update.brokers.size());
@@ -87,7 +91,7 @@ std::string update_metadata(const ClusterUpdate& update, bool has_all_topics, in
 }
 
 std::vector<AddressedRequest> requests(const MetadataSend& send, int16_t version) {
-  const std::string whole = update_metadata(*send.update, send.has_all_topics, version);
+  const std::string whole = update_metadata(send, version);
   const size_t own_at = broker_epoch_at(version), shared_from = own_at + 8;
   const auto shared = std::make_shared<const std::string>(whole.substr(shared_from));
   std::vector<AddressedRequest> made;
@@ -211,6 +215,8 @@ ControlAnswer parse_control_answer(int16_t api_key, const InterBrokerVersions& v
     if (!message) return answer;
     answer.error = message->error_code;
     answer.newest_controller_epoch = message->newest_controller_epoch;
+    answer.brokers_digest = message->brokers_digest;
+    answer.partitions_digest = message->partitions_digest;
   }
   return answer;
 }

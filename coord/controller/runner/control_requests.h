@@ -29,6 +29,8 @@ struct ControlAnswer {
   ErrorCode error = ErrorCode::NONE;
   ReplicaAnswers partitions;                // LeaderAndIsr and StopReplica
   ControllerEpoch newest_controller_epoch;  // UpdateMetadata that was refused with STALE_CONTROLLER_EPOCH
+  int64_t brokers_digest = 0;               // UpdateMetadata; 0 if the response has none
+  int64_t partitions_digest = 0;
 };
 
 inline constexpr int16_t kLeaderAndIsrKey = 4;

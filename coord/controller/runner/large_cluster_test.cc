@@ -9,6 +9,8 @@
 #include <random>
 
 #include "coord/controller/runner/testing/runner_harness.h"
+#include "coord/controller/runner/update_of_request.h"
+#include "coord/view/digest.h"
 #include "protocol/base/testing/log_capture.h"
 #include "protocol/base/text_parts.h"
 
@@ -30,12 +32,14 @@ size_t heap_bytes() {
 struct Cost {
   size_t metadata_requests = 0, other_requests = 0, bytes = 0, largest_request = 0;
   size_t zookeeper_requests = 0, znodes_written = 0;
+  std::map<BrokerId, size_t> metadata_bytes;
 };
 
-// Responds to every request at once. Only the next controller applies its metadata.
+// Responds to every request at once. Only broker 2, the next controller, applies its metadata, and
+// all brokers report the digests of its view.
 class CountingPeers final : public Peers {
  public:
-  CountingPeers(Loop& loop, Cost& cost, ViewHolder* successor)
+  CountingPeers(Loop& loop, Cost& cost, ViewHolder& successor)
       : cost_(cost), successor_(successor), scope_(loop) {}
 
   void set_brokers(const std::vector<PeerAddress>& /*brokers*/) override {}
@@ -45,12 +49,21 @@ class CountingPeers final : public Peers {
     ++(is_metadata ? cost_.metadata_requests : cost_.other_requests);
     cost_.bytes += bytes;
     cost_.largest_request = std::max(cost_.largest_request, bytes);
-    if (is_metadata && to == BrokerId(2) && successor_ != nullptr) apply(request);
-    std::string body = answer_bytes(UpdateMetadataResponse(), request.version);
-    if (request.api_key == kLeaderAndIsrKey)
-      body = answer_bytes(LeaderAndIsrResponse(), request.version);
-    scope_.post([body, answered = std::move(answered)]() mutable { answered(bytes_of(body)); });
+    if (is_metadata) cost_.metadata_bytes[to] += bytes;
+    // The receivers of one update share its tail, and broker 2 is not the first of them.
+    if (is_metadata && request.tail != std::exchange(last_tail_, request.tail))
+      response_ = std::make_shared<UpdateMetadataResponse>();
+    if (is_metadata && to == BrokerId(2)) apply(request);
+    scope_.post([this, to, is_metadata, version = request.version, response = response_,
+                 answered = std::move(answered)]() mutable {
+      if (!is_metadata) return answered(bytes_of(answer_bytes(LeaderAndIsrResponse(), version)));
+      UpdateMetadataResponse own = *response;
+      if (to == outdated && own.partitions_digest != 0) own.partitions_digest += 2;
+      answered(bytes_of(answer_bytes(own, version)));
+    });
   }
+
+  BrokerId outdated;  // It has missed an update of the former controller.
 
  private:
   void apply(const ControlRequest& request) {
@@ -58,39 +71,29 @@ class CountingPeers final : public Peers {
     Arena arena = Arena::for_frame(bytes.size());
     const auto message = decode<UpdateMetadataRequest>(bytes_of(bytes), request.version, arena);
     ASSERT_TRUE(message);
-    ClusterUpdate update{message->controller_id, message->controller_epoch, {}, {}};
-    for (const auto& each : message->live_brokers)
-      update.brokers.push_back({each.id, {}, std::nullopt, each.registration});
-    for (const auto& topic : message->topic_states) {
-      update.topics.push_back({std::string(topic.topic_name), topic.topic_id, {}});
-      for (const auto& each : topic.partition_states) {
-        update.topics.back().partitions.push_back({each.partition_index,
-                                                   each.leader,
-                                                   each.leader_epoch,
-                                                   each.controller_epoch,
-                                                   PartitionEpoch(each.zk_version),
-                                                   {each.isr.begin(), each.isr.end()},
-                                                   {each.replicas.begin(), each.replicas.end()},
-                                                   {}});
-      }
-    }
-    successor_->apply(update);
+    successor_.apply(update_of(*message, request.version));
+    response_->brokers_digest = successor_.get()->brokers_digest();
+    if (message->asks_for_partitions_digest)
+      response_->partitions_digest = partitions_digest(*successor_.get());
   }
 
   Cost& cost_;
-  ViewHolder* const successor_;
+  ViewHolder& successor_;
+  std::shared_ptr<const std::string> last_tail_;
+  std::shared_ptr<UpdateMetadataResponse> response_;
   Scope scope_;
 };
 
 class LargeClusterTest : public ::testing::Test {
  protected:
   struct Controller {
-    Controller(LargeClusterTest& test, int32_t id, ViewHolder& view, ViewHolder* successor)
+    Controller(LargeClusterTest& test, int32_t id, ViewHolder& view)
         : session(test.zookeeper_, test.loop_),
-          peers(test.loop_, test.cost_, successor),
+          peers(test.loop_, test.cost_, test.second_view_),
           runner(
               {ControllerConfig{.id = BrokerId(id), .auto_leader_rebalance = false}, "PLAINTEXT"},
               {[] { return false; }}, {test.loop_, session, peers, test.random_, view}) {
+      peers.outdated = test.outdated_;
       runner.start();
       test.settle();
       runner.on_registered();
@@ -105,7 +108,7 @@ class LargeClusterTest : public ::testing::Test {
     for (const std::string& path : znodes::persistent_paths()) zookeeper_.put(path, std::nullopt);
     for (int32_t id = 1; id <= brokers_; ++id) register_broker(id);
     for (int32_t i = 0; i < partitions_ / kPartitionsPerTopic; ++i) put_topic(i);
-    controller_.emplace(*this, 1, first_view_, &second_view_);
+    controller_.emplace(*this, 1, first_view_);
     settle();
   }
 
@@ -118,7 +121,7 @@ class LargeClusterTest : public ::testing::Test {
   void register_broker(int32_t id) {
     znodes::Broker broker;
     broker.endpoints = {{"PLAINTEXT", fmt::format("broker-{}.example.com", id), 9092, 0}};
-    broker.has_heartbeats = broker.has_eligibility = true;
+    broker.has_heartbeats = broker.has_eligibility = broker.has_metadata_digests = true;
     zookeeper_.put(znodes::broker_path(BrokerId(id)), znodes::encode(broker));
   }
 
@@ -135,8 +138,7 @@ class LargeClusterTest : public ::testing::Test {
     zookeeper_.put(znodes::topic_path(fmt::format("topic-{}", number)), znodes::encode(topic));
   }
 
-  // Each leader proposes the broker a millisecond after the one before.
-  size_t rejoin(BrokerId id) {
+  std::map<BrokerId, std::vector<AlterIsr>> proposals_to_add(BrokerId id) const {
     std::map<BrokerId, std::vector<AlterIsr>> by_leader;
     const Picture& picture = controller_->runner.term()->picture;
     for (const TopicPartition& tp : picture.partitions_on({id})) {
@@ -146,9 +148,18 @@ class LargeClusterTest : public ::testing::Test {
       proposal.isr.push_back(id);
       by_leader[state.leader].push_back(std::move(proposal));
     }
+    return by_leader;
+  }
+  BrokerEpoch epoch_of(BrokerId id) const {
+    return controller_->runner.term()->picture.broker(id)->epoch;
+  }
+
+  // Each leader proposes the broker a millisecond after the one before.
+  size_t rejoin(BrokerId id) {
+    auto by_leader = proposals_to_add(id);
     for (auto& [leader, proposals] : by_leader) {
       controller_->runner.alter_partition(
-          {leader, picture.broker(leader)->epoch, 3, std::move(proposals)},
+          {leader, epoch_of(leader), 3, std::move(proposals)},
           [](const AlterIsrAnswer& answer) { EXPECT_EQ(answer.error, ErrorCode::NONE); });
       loop_.advance(Duration::millis(1));
     }
@@ -176,6 +187,17 @@ class LargeClusterTest : public ::testing::Test {
     return cost_;
   }
 
+  void end_controller() {
+    zookeeper_.expire(controller_->session.session_id());
+    controller_.reset();
+  }
+  Cost elect_successor() {
+    return measure("The controller fails", [&] {
+      zookeeper_.erase(znodes::broker_path(BrokerId(1)));
+      controller_.emplace(*this, 2, second_view_);
+    });
+  }
+
   // Returns the number of partitions that have these replicas in sync in the metadata.
   size_t count_in_sync(const std::function<bool(const Replicas&)>& condition) const {
     size_t count = 0;
@@ -193,6 +215,7 @@ class LargeClusterTest : public ::testing::Test {
   FakeRandom random_;
   std::mt19937 placement_{1};
   Cost cost_;
+  BrokerId outdated_;
   ViewHolder first_view_, second_view_;
   std::optional<Controller> controller_;
 };
@@ -220,15 +243,73 @@ TEST_F(LargeClusterTest, FailuresCostEachBrokerAFewRequests) {
   EXPECT_LE(recovery.metadata_requests, 4 * brokers) << "the expansions are merged";
 
   const size_t with_controller = heap_bytes();
-  zookeeper_.expire(controller_->session.session_id());
-  controller_.reset();
+  end_controller();
   fmt::print("The controller's heap: {} MB\n", (with_controller - heap_bytes()) / 1'000'000);
-  const Cost election = measure("The controller fails", [&] {
-    zookeeper_.erase(znodes::broker_path(BrokerId(1)));
-    controller_.emplace(*this, 2, second_view_, &second_view_);
-  });
+  const Cost election = elect_successor();
   EXPECT_EQ(count_in_sync([](const Replicas& isr) { return contains(isr, BrokerId(1)); }), 0U);
   EXPECT_LE(election.metadata_requests + election.other_requests, 3 * brokers);
+  EXPECT_LT(election.metadata_bytes.at(victim), 2 * failure.metadata_bytes.at(BrokerId(4)))
+      << "a new controller sends only the partitions that it has changed";
+}
+
+TEST_F(LargeClusterTest, OnlyABrokerWithAnotherViewGetsAllPartitionsFromANewController) {
+  end_controller();
+  outdated_ = BrokerId(5);
+  const Cost election = elect_successor();
+  const size_t repeated =
+      election.metadata_bytes.at(outdated_) - election.metadata_bytes.at(BrokerId(4));
+  EXPECT_GT(repeated, 40 * static_cast<size_t>(partitions_));
+  EXPECT_LT(election.metadata_bytes.at(BrokerId(4)), repeated / 4);
+}
+
+TEST_F(LargeClusterTest, WaitingAlterPartitionRequestsShareAWriteAndGetTheirOwnResponses) {
+  const BrokerId victim(3);
+  zookeeper_.erase(znodes::broker_path(victim));
+  settle();
+  register_broker(victim.value);
+  settle();
+  const auto by_leader = proposals_to_add(victim);
+  const BrokerId restarted = std::next(by_leader.begin(), 5)->first;
+  std::map<BrokerId, AlterIsrAnswer> answers;
+  const Cost cost = measure("All leaders propose at once", [&] {
+    for (const auto& [leader, proposals] : by_leader)
+      controller_->runner.alter_partition(
+          {leader, leader == restarted ? BrokerEpoch(0) : epoch_of(leader), 3, proposals},
+          [&, id = leader](AlterIsrAnswer answer) { answers[id] = std::move(answer); });
+  });
+  EXPECT_LT(cost.zookeeper_requests, by_leader.size() / 4);
+  EXPECT_EQ(answers.at(restarted).error, ErrorCode::STALE_BROKER_EPOCH);
+  for (const auto& [leader, proposals] : by_leader) {
+    if (leader == restarted) continue;
+    const auto& partitions = answers.at(leader).partitions;
+    ASSERT_EQ(partitions.size(), proposals.size()) << leader;
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      EXPECT_EQ(partitions[i].partition, proposals[i].partition);
+      EXPECT_EQ(partitions[i].state.isr, proposals[i].isr);
+    }
+  }
+}
+
+TEST_F(LargeClusterTest, MovesShareTheirUpdatesWhichOmitTheBrokers) {
+  const Picture& picture = controller_->runner.term()->picture;
+  const BrokerId destination(4);
+  std::vector<TopicPartition> moved;
+  const Cost cost = measure("50 moves start", [&] {
+    for (int32_t index = 0; moved.size() < 50; ++index) {
+      const TopicPartition tp{"topic-0", PartitionIndex(index)};
+      Replicas target = picture.partition(tp)->assignment.replicas;
+      if (contains(target, destination)) continue;
+      target.back() = destination;
+      moved.push_back(tp);
+      controller_->runner.alter_reassignments({{tp, target}}, Duration(), [](const auto&) {});
+      loop_.advance(Duration::millis(1));
+    }
+  });
+  for (const TopicPartition& tp : moved)
+    EXPECT_TRUE(contains(second_view_.get()->partition(tp)->replicas, destination)) << tp;
+  EXPECT_EQ(second_view_.get()->brokers().size(), static_cast<size_t>(brokers_));
+  EXPECT_LE(cost.metadata_requests, 2 * static_cast<size_t>(brokers_));
+  EXPECT_LT(cost.metadata_bytes.at(destination), 70 * moved.size());
 }
 
 }  // namespace

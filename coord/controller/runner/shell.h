@@ -9,10 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "coord/controller/runner/alter_partition_queue.h"
 #include "coord/controller/runner/cluster_reader.h"
 #include "coord/controller/core.h"
 #include "coord/controller/runner/fenced_writes.h"
 #include "coord/controller/runner.h"
+#include "coord/controller/runner/metadata_deltas.h"
 #include "coord/controller/runner/propagation_waits.h"
 #include "coord/controller/runner/topic_waits.h"
 #include "coord/session/zookeeper_session.h"
@@ -158,7 +160,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void end_preparation();
   void write(const Effects& effects);
   void send(const Send& what);
-  void on_answer(BrokerId from, BrokerEpoch from_epoch, int16_t api_key, Bytes body);
+  void send_requests(const Send& what, MetadataDeltas::Expected expected);
+  void on_answer(BrokerId from, BrokerEpoch from_epoch, int16_t api_key, const MetadataDeltas::Expected& expected, Bytes body);
   void set_timer(MonoTime when);
   void end_inquiries_later();
   void release_postponed_metadata();
@@ -217,11 +220,13 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   bool must_check_successor_ = false;  // from an election until another controller is known to have another epoch
   std::shared_ptr<ClusterReader> reader_;
   std::unique_ptr<ControllerCore> core_;  // null until everything is read
+  std::optional<MetadataDeltas> deltas_;  // exists while core_ does
   std::optional<ControllerCounts> counts_;  // as counted since the last event ended
   size_t unclean_leader_elections_ = 0;     // of earlier terms
   znodes::KnownBrokers recorded_brokers_;
   Marks marks_;
   std::deque<Waiting> waiting_;
+  AlterPartitionQueue alter_partitions_;  // waiting_ has at least one entry for each of its requests
   std::string inquiries_logged_;
   std::set<std::string> deletions_logged_;   // whose waiting is in the log
   std::set<TopicPartition> watched_states_;  // that cannot be parsed

@@ -40,6 +40,7 @@ void ControllerRunner::Shell::stop() {
 void ControllerRunner::Shell::stop_without_callbacks() {
   refuse_current_ = nullptr;
   waiting_.clear();
+  alter_partitions_.clear();
   waits_.drop_all();
   propagation_.drop_all();
   stop();
@@ -270,6 +271,7 @@ void ControllerRunner::Shell::resign(const char* why) {
   }
   if (core_) unclean_leader_elections_ += core_->counts().unclean_leader_elections;
   core_.reset();
+  deltas_.reset();
   counts_.reset();
   brokers_since_.reset();
   moved_ = {};

@@ -64,6 +64,7 @@ void ControllerRunner::Shell::take_event() {
   if (marks_.brokers) return read_brokers();
   if (std::exchange(marks_.suspicions, false)) return perform(decide(SuspicionsChanged{suspicions_}));
   if (std::exchange(marks_.postponed_metadata, false)) return perform(decide(PostponedMetadataDue{}));
+  if (deltas_->has_outdated()) return perform(decide(MetadataOutdated{deltas_->take_outdated()}));
   if (marks_.deletions || marks_.topics) return read_topics();
   if (!marks_.changed_topics.empty()) {
     auto first = marks_.changed_topics.extract(marks_.changed_topics.begin());
@@ -404,19 +405,27 @@ void ControllerRunner::Shell::set_peers(const std::vector<LiveBroker>& brokers) 
 }
 
 void ControllerRunner::Shell::send(const Send& what) {
+  const auto* metadata = std::get_if<MetadataSend>(&what);
+  if (metadata == nullptr) return send_requests(what, {});
+  for (MetadataDeltas::Part& part : deltas_->split(*metadata, core_->picture())) send_requests(std::move(part.send), part.expected);
+}
+
+void ControllerRunner::Shell::send_requests(const Send& what, MetadataDeltas::Expected expected) {
   for (AddressedRequest& each : control_requests(what, config_.controller.id, epoch_, core_->picture(), config_.inter_broker_listener, config_.versions)) {
     const int16_t api_key = each.request.api_key;
     propagation_.on_request(each.to);
-    ports_.peers.send(each.to, std::move(each.request), in_term([to = each.to, epoch = each.to_epoch, api_key](Shell& self, Bytes body) {
+    ports_.peers.send(each.to, std::move(each.request), in_term([to = each.to, epoch = each.to_epoch, api_key, expected](Shell& self, Bytes body) {
                         self.propagation_.on_response(to);
-                        self.on_answer(to, epoch, api_key, body);
+                        self.on_answer(to, epoch, api_key, expected, body);
                       }));
   }
 }
 
-void ControllerRunner::Shell::on_answer(BrokerId from, BrokerEpoch from_epoch, int16_t api_key, Bytes body) {
+void ControllerRunner::Shell::on_answer(BrokerId from, BrokerEpoch from_epoch, int16_t api_key, const MetadataDeltas::Expected& expected, Bytes body) {
   if (!core_) return;
   ControlAnswer answer = parse_control_answer(api_key, config_.versions, body, core_->picture());
+  if (api_key == kUpdateMetadataKey) deltas_->on_response(from, expected, answer);
+  if (deltas_->has_outdated()) pump();
   if (answer.error != ErrorCode::NONE) {
     log_warn("Broker {} refused a request of the controller (API key {}) with {}", from, api_key, name(answer.error));
     if (guard_on("H31 f") && answer.newest_controller_epoch > epoch_)

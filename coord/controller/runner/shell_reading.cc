@@ -206,6 +206,7 @@ std::optional<LeaderAndIsr> ControllerRunner::Shell::remembered_state(const Topi
 
 void ControllerRunner::Shell::begin_core(std::shared_ptr<Reading> reading) {
   core_ = std::make_unique<ControllerCore>(config_.controller);
+  deltas_.emplace(ports_.view.get());
   log_info("The controller of epoch {} has read {} brokers, {} topics and the states of {} partitions", epoch_, reading->elected.brokers.size(),
            reading->elected.topics.size(), reading->elected.states.size());
   reading->elected.maintenance = maintenance_;

@@ -57,8 +57,19 @@ Function<void(Result<T>)> ControllerRunner::Shell::after_propagation(Duration ti
 }
 
 void ControllerRunner::Shell::alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered) {
-  ask<AlterIsrAnswer, AlterIsrAnswer>(AlterPartitionRequested{std::move(request), true}, &Effects::alter_answer, std::move(answered),
-                                      AlterIsrAnswer{ErrorCode::NOT_CONTROLLER, {}});
+  alter_partitions_.add(std::move(request), std::move(answered));
+  post(
+      [this] {
+        if (alter_partitions_.empty()) return event_over();  // an earlier event has merged the request
+        const auto batch = std::make_shared<AlterPartitionQueue::Batch>(alter_partitions_.take(core_->picture()));
+        refuse_current_ = [batch] { batch->respond({ErrorCode::NOT_CONTROLLER, {}}); };
+        answer_current_ = [batch](Effects& effects) {
+          if (effects.alter_answer) batch->respond(*effects.alter_answer);
+          return effects.alter_answer.has_value();
+        };
+        perform(decide(batch->event()));
+      },
+      [this] { alter_partitions_.reject_oldest(); });
 }
 
 void ControllerRunner::Shell::controlled_shutdown(BrokerId broker, BrokerEpoch broker_epoch, Function<void(ShutdownAnswer)> answered) {
@@ -68,7 +79,9 @@ void ControllerRunner::Shell::controlled_shutdown(BrokerId broker, BrokerEpoch b
 
 void ControllerRunner::Shell::alter_reassignments(std::vector<ReassignRequest> requests, Duration timeout,
                                                   Function<void(Result<PartitionOutcomes>)> answered) {
-  ask<PartitionOutcomes, Result<PartitionOutcomes>>(ReassignmentsRequested{std::move(requests)}, &Effects::reassign_answer,
+  // The balancer passes no timeout, because it does not wait for the brokers.
+  const bool may_postpone_metadata = timeout <= Duration();
+  ask<PartitionOutcomes, Result<PartitionOutcomes>>(ReassignmentsRequested{std::move(requests), may_postpone_metadata}, &Effects::reassign_answer,
                                                     after_propagation(timeout, std::move(answered)), not_controller());
 }
 
@@ -76,6 +89,7 @@ void ControllerRunner::Shell::list_reassignments(std::optional<std::vector<Topic
                                                  Function<void(Result<std::map<TopicPartition, Assignment>>)> answered) {
   // Clients assume that a reassignment is complete once it is no longer listed, and then ask any broker for the replicas.
   auto shared = std::make_shared<Function<void(Result<std::map<TopicPartition, Assignment>>)>>(after_propagation(timeout, std::move(answered)));
+  post(PostponedMetadataDue{});
   post(
       [this, partitions = std::move(partitions), shared] {
         refuse_current_ = nullptr;
