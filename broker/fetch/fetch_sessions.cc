@@ -252,10 +252,12 @@ FetchSessionPtr FetchSessions::advance(const Request& request, MonoTime now, boo
   if (looks_at_all) {
     session->looked_at_all_ = now;
     session->between_looks_ = time_between_looks(*session);
+    session->idle_factor_ = request.idle_factor;
   }
   const bool is_large = session->between_looks_ > settings_.quiet_max;
-  context.idle_until = (is_large ? now : session->looked_at_all_) + settings_.idle_max;
-  context.quiet_for = session->looked_at_all_ + (is_large ? session->between_looks_ : Duration()) + settings_.idle_max - now;
+  const Duration idle_max{settings_.idle_max.us * session->idle_factor_};
+  context.idle_until = (is_large ? now : session->looked_at_all_) + idle_max;
+  context.quiet_for = session->looked_at_all_ + (is_large ? session->between_looks_ : Duration()) + idle_max - now;
   return session;
 }
 

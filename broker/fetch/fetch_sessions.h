@@ -80,6 +80,7 @@ class FetchSessions {
     bool from_follower = false;
     std::vector<FetchWish> wishes;     // named in the request
     std::vector<FetchWish> forgotten;  // only topic, topic_id and partition count
+    int64_t idle_factor = 1;           // multiplies Settings::idle_max, see idle_fetch_factor()
   };
   // Any thread. Finds, creates or advances the session of a request. A request with partitions that there is no room for, or with a name that no
   // topic can have, gets no session. If it belongs to a session already, that one ends (FETCH_SESSION_ID_NOT_FOUND), and the client begins anew.
@@ -164,7 +165,9 @@ class FetchSession final : public IdlePartitions {
   int32_t epoch_ = 1;  // expected next
   MonoTime last_used_{0};
   MonoTime looked_at_all_{0};
-  Duration between_looks_;  // set at each look
+  // These two are set at each look, when the leader records how long the follower may be silent.
+  Duration between_looks_;
+  int64_t idle_factor_ = 1;
   size_t cached_size_ = 0;
 
   mutable Mutex mutex_;

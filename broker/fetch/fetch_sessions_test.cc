@@ -70,6 +70,16 @@ TEST_F(FetchSessionsTest, ALargeSessionOfAFollowerIsLookedAtLessOften) {
   EXPECT_EQ(open(session->id(), 3, {}).wishes.size(), wishes.size());
 }
 
+TEST_F(FetchSessionsTest, ALongerIdleWaitBeginsWithALookThatTellsThePartitions) {
+  const int32_t id = open(0, 0, {wish("a", 0)}, {}, false, true).session->id();
+  const auto fetch = [&](int32_t epoch) { return sessions_.open({id, epoch, false, true, {}, {}, 4}, now_); };
+  EXPECT_EQ(fetch(1).idle_until, now_ + Duration::seconds(15));
+  now_ = now_ + Duration::seconds(15);
+  const FetchContext look = fetch(2);
+  EXPECT_EQ(look.idle_until, now_ + Duration::seconds(60));
+  EXPECT_EQ(look.quiet_for, Duration::seconds(60));
+}
+
 TEST_F(FetchSessionsTest, WrongEpochLeavesTheSessionUsable) {
   const int32_t id = open(0, 0, {wish("a", 0)}).session->id();
   EXPECT_EQ(open(id, 5, {}).error, ErrorCode::INVALID_FETCH_SESSION_EPOCH);

@@ -23,6 +23,7 @@
 #include "broker/metrics/traffic.h"
 #include "broker/quota/client_quotas.h"
 #include "broker/replica/current_leaders.h"
+#include "broker/replica/idle_fetch_factor.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/scratch_pool.h"
 #include "coord/view/cluster_view.h"
@@ -171,6 +172,7 @@ FetchSessions::Request FetchCall::session_request() {
   wanted.session_epoch = version_ >= 7 ? from.session_epoch : -1;
   wanted.uses_topic_ids = version_ >= kFirstOfTopicIds;
   wanted.from_follower = is_follower_;
+  if (is_follower_ && from.idle_wait_ms > 0) wanted.idle_factor = idle_fetch_factor(parts_.view.get()->brokers().size());
   std::map<std::tuple<std::string_view, TopicId, PartitionIndex>, size_t> places;
   for (const auto& topic : from.topics) {
     const auto name = topic.topic.empty() && wanted.uses_topic_ids ? nullptr : std::make_shared<const std::string>(topic.topic);

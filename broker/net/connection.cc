@@ -89,6 +89,8 @@ const Exchange* Connection::waits_for_admission() const {
 }
 
 void Connection::check_deadlines(MonoTime now) {
+  // A broker of a large cluster has hundreds of these connections, and their fetches have deadlines of their own.
+  if (has_parked_follower_ && order_.size() > 0 && writer_.empty() && size_filled_ == 0 && !peer_closed_at_) return;
   const ServerSettings& settings = lane_.server.settings;
   if (state_.is_lingering()) {
     if (now - last_active_ > kLingerMax) close("a peer of another protocol did not hang up");

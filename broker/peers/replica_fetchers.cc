@@ -12,6 +12,7 @@
 #include "broker/peers/leader_offsets.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/quota/byte_rate.h"
+#include "broker/replica/idle_fetch_factor.h"
 #include "broker/replica/replica_space.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -287,12 +288,12 @@ bool ReplicaFetchers::Fetcher::is_interruptible() const {
   return leader != nullptr && leader->has_heartbeats;
 }
 
-// The wait is long if the session has all partitions as they are, so that only the leader or a call of wake() can bring a change. It leaves half of
-// the timeout for the response, so that a lost connection is noticed as early as with short waits.
+// The wait is long if the session has all partitions as they are, so that only the leader or a call of wake() can bring a change. Except in a large
+// cluster it is half of the timeout, so that a leader that has stopped responding is noticed as early as with short waits.
 Duration ReplicaFetchers::Fetcher::idle_wait(Duration wait_max) const {
   if (!is_interruptible()) return {};
   const bool is_settled = changed_.empty() && !reports_progress_ && !disk_wait_.has_unfinished();
-  return is_settled ? Duration{settings_.link.request_timeout.us / 2} : wait_max;
+  return is_settled ? Duration{settings_.link.request_timeout.us / 2 * idle_fetch_factor(ports_.view.get()->brokers().size())} : wait_max;
 }
 
 // Names what changed since the session's last request; false if there is nothing to fetch now.
@@ -375,11 +376,13 @@ void ReplicaFetchers::Fetcher::fetch() {
   request.max_wait_ms = static_cast<int32_t>(wait_max().to_millis());
   request.min_bytes = settings_.bytes_min;
   request.max_bytes = settings_.response_bytes_max;
-  request.idle_wait_ms = static_cast<int32_t>(idle_wait(Duration::millis(request.max_wait_ms)).to_millis());
+  const Duration idle = idle_wait(Duration::millis(request.max_wait_ms));
+  const Duration timeout = std::max(settings_.link.request_timeout, idle + Duration{settings_.link.request_timeout.us / 2});
+  request.idle_wait_ms = static_cast<int32_t>(std::min<int64_t>(idle.to_millis(), INT32_MAX));
   is_idle_wait_ = request.idle_wait_ms > request.max_wait_ms;
   in_flight_ = true;
   may_interrupt_ = is_idle_wait_ || request.max_wait_ms > kWaitAfterRecordsMax.to_millis();
-  send<FetchResponse>(*connection, request, version, scope_.bind([this](Result<Answer<FetchResponse>> answer) { on_fetched(std::move(answer)); }));
+  send<FetchResponse>(*connection, request, version, timeout, scope_.bind([this](Result<Answer<FetchResponse>> answer) { on_fetched(std::move(answer)); }));
   session_.on_sent();
   discarded_.clear();
 }

@@ -286,6 +286,19 @@ TEST_F(ReplicaFetchersTest, OnlyALeaderThatCanBeInterruptedMayHoldAnIdleFetch) {
   EXPECT_EQ(expect().idle_wait_ms, 500) << "a partition is left out";
 }
 
+TEST_F(ReplicaFetchersTest, InALargeClusterAnIdleFetchOutlastsTheSocketTimeout) {
+  know_leader(true, true);
+  ClusterUpdate update;
+  update.brokers = view_.get()->brokers();
+  for (int32_t id = 3; id <= 300; ++id) update.brokers.push_back({BrokerId(id), {}, {}});
+  view_.apply(update);
+  follow(3, {0});
+  EXPECT_EQ(expect().idle_wait_ms, 60'000);
+  broker_.loop.advance(Duration::seconds(61));
+  answer({{.index = 0}});
+  EXPECT_EQ(expect().session_id, 77) << "the response has arrived on the same connection";
+}
+
 TEST_F(ReplicaFetchersTest, AnIdleFetchIsInterruptedEvenIfKafkaHasBecomeTheController) {
   know_leader(true, true);
   follow(3, {0});

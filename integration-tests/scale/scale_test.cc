@@ -19,6 +19,7 @@ namespace quokka::scale_test {
 namespace {
 
 constexpr int kLoadedPartitions = 100, kPartitionsPerTopicMax = 1000, kTimeoutMs = 600'000;
+constexpr int kBrokersWithDefaultsMax = 100;
 constexpr char kFollowerFetches[] =
     R"(kafka_network_RequestMetrics_Count{name="TotalTimeMs",request="FetchFollower"})";
 constexpr char kZookeeperRequests[] =
@@ -38,6 +39,12 @@ class ScaleTest : public testing::Test {
   ClusterOptions options() const {
     ClusterOptions options{.brokers = brokers_, .session_timeout_ms = 18'000};
     options.keys = {{"auto.leader.rebalance.enable", "false"}, {"min.insync.replicas", "2"}};
+    // Hundreds of brokers share the cores and the disk that each would have for itself. At the
+    // default intervals, the heartbeats of 300 take a core, and their checkpoints a quarter.
+    if (brokers_ > kBrokersWithDefaultsMax) {
+      options.keys["quokka.failover.silence.ms"] = "12000";
+      options.keys["replica.high.watermark.checkpoint.interval.ms"] = "120000";
+    }
     options.keys_of = [racks = racks_](int id, int) {
       return BrokerKeys{{"broker.rack", fmt::format("rack-{}", id % racks)}};
     };
@@ -191,13 +198,14 @@ TEST_F(ScaleTest, AnApplicationOutlastsRestartsAControllerKillAndADecommission) 
   options.topic = "topic-0";
   options.partitions = kLoadedPartitions;
   options.producers = 1;
-  options.records_per_s = 200;
+  options.records_per_s = brokers_ > kBrokersWithDefaultsMax ? 20 : 200;
   Workload load(options);
   const auto serve = [&](const std::string& title, const std::function<void()>& work) {
     step(title, work);
     EXPECT_TRUE(load.wait_for_every_partition(kTimeoutMs)) << title;
     fmt::print("The longest pause of a partition so far: {} ms\n",
                load.acknowledgements().longest_gap_ms());
+    std::fflush(stdout);
   };
   serve("Request the pages", [&] { expect_pages(); });
   serve("Restart one rack", [&] { restart_rack(); });

@@ -17,6 +17,15 @@ using boost::asio::ip::tcp;
 
 using TlsSocketStream = boost::asio::ssl::stream<tcp::socket>;
 
+// An idle replica fetch can wait for a minute. The kernel's probes notice a lost connection after 24 seconds, before the leader shrinks the ISR.
+void enable_keepalive(int fd) {
+  constexpr int kOn = 1, kIdleSeconds = 15, kIntervalSeconds = 3, kProbes = 3;
+  (void)::setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &kIdleSeconds, sizeof kIdleSeconds);
+  (void)::setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &kIntervalSeconds, sizeof kIntervalSeconds);
+  (void)::setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &kProbes, sizeof kProbes);
+  (void)::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &kOn, sizeof kOn);
+}
+
 // Resolves the name and connects to its addresses in turn. Each gets its share of the time that is left, so that a silent one does not keep the
 // others from being tried.
 struct Attempt : std::enable_shared_from_this<Attempt> {
@@ -70,6 +79,7 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
       }
       boost::system::error_code ignored;
       self->socket.set_option(tcp::no_delay(true), ignored);
+      enable_keepalive(self->socket.native_handle());
       self->tls ? self->shake_hands() : self->finish({});
     });
   }

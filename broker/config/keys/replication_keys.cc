@@ -38,7 +38,7 @@ constexpr ConfigKey kReplicationRows[] = {
     {"replica.fetch.response.max.bytes", int32, "10485760", read_only, at_least(0), at_start(FIELD(BrokerConfig, replica_fetch_response_max_bytes)),
      "Maximum bytes of all partitions together in a follower's fetch."},
     {"replica.fetch.wait.max.ms", int32, "500", read_only, any_value, at_start(FIELD(BrokerConfig, replica_fetch_wait_max_ms)),
-     "Maximum time that a follower's fetch waits at the leader for new records. Between Quokka brokers, an idle fetch waits up to 15 s, "
+     "Maximum time that a follower's fetch waits at the leader for new records. Between Quokka brokers, an idle fetch waits up to 15 s (60 s in a large cluster), "
      "and any change ends that wait."},
     {"replica.high.watermark.checkpoint.interval.ms", int64, "5000", read_only, any_value,
      at_start(FIELD(BrokerConfig, replica_high_watermark_checkpoint_interval_ms)),
@@ -55,7 +55,7 @@ constexpr ConfigKey kReplicationRows[] = {
      "Receive buffer (SO_RCVBUF) of replica fetchers. If the key is -1 or not set, the kernel "
      "tunes the size."},
     {"replica.socket.timeout.ms", int32, "30000", read_only, any_value, at_start(FIELD(BrokerConfig, replica_socket_timeout_ms)),
-     "Timeout of a follower's requests to the leader. An idle fetch waits for at most half of it."},
+     "Timeout of a follower's requests to the leader. An idle fetch waits for half of this timeout, and up to twice this timeout in a large cluster."},
     {"replication.quota.window.num", int32, "11", read_only, at_least(1), at_start(FIELD(BrokerConfig, replication_quota_window_num)),
      "Number of samples over which throttled replication is measured."},
     {"replication.quota.window.size.seconds", int32, "1", read_only, at_least(1),
