@@ -305,7 +305,9 @@ int flags_of(Disk::Open mode) {
 }  // namespace
 
 Result<std::shared_ptr<File>> PosixDisk::open(const std::string& path, Open mode) {
-  const int fd = ::open(path.c_str(), flags_of(mode), 0644);
+  // Even with relatime, the first read after each append would write the inode. Only the file's owner may use O_NOATIME.
+  int fd = ::open(path.c_str(), flags_of(mode) | O_NOATIME, 0644);
+  if (fd < 0 && errno == EPERM) fd = ::open(path.c_str(), flags_of(mode), 0644);
   if (fd < 0) return open_error(path, "cannot open", errno);
   return std::shared_ptr<File>(std::make_shared<PosixFile>(path, fd));
 }

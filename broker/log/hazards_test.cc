@@ -157,6 +157,19 @@ TEST(LogHazards, H61ATransactionIndexThatCannotBeWrittenLetsNothingPass) {
   EXPECT_EQ(read->aborted.size(), 1u);
 }
 
+TEST(LogHazards, TheEpochCheckpointOfANewPartitionWaitsForItsFirstRecord) {
+  LogOnMemory on;
+  for (const bool is_restarted : {false, true}) {
+    if (is_restarted) on.open(true);
+    on.log->assign_epoch(LeaderEpoch(0));
+    ASSERT_TRUE(on.flush().ok());
+    EXPECT_EQ(on.file("leader-epoch-checkpoint"), "(none)");
+  }
+  ASSERT_TRUE(on.append().ok());
+  ASSERT_TRUE(on.flush().ok());
+  EXPECT_EQ(on.file("leader-epoch-checkpoint"), "0\n1\n0 0\n");
+}
+
 // KAFKA-10432: epoch 0 was taken for none when the epochs were rebuilt.
 TEST(LogHazards, H62EpochZeroCountsWhenEpochsAreRebuilt) {
   LogOnMemory on(small_segments());

@@ -7,7 +7,12 @@ namespace quokka {
 
 void LogEpochs::lead(LeaderEpoch epoch, Offset log_end) {
   leader_epoch_ = epoch;
-  note(epochs_.assign(epoch, log_end));
+  const bool changed = epochs_.assign(epoch, log_end);
+  // The checkpoint of a new partition waits for the first record, which saves a file and two fsyncs when a topic is created.
+  if (epoch == LeaderEpoch(0) && log_end == Offset(0))
+    is_due_with_first_batch_ = is_due_with_first_batch_ || changed;
+  else
+    note(changed);
 }
 
 bool LogEpochs::follow(LeaderEpoch epoch) {

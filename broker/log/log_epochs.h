@@ -36,6 +36,7 @@ class LogEpochs {
 
   // `behind`: the epoch of the next batch of the same append; -1 if there is none.
   void on_batch(const BatchView& batch, LeaderEpoch behind) {
+    if (is_due_with_first_batch_) note(std::exchange(is_due_with_first_batch_, false));
     if (batch.leader_epoch() != epochs_.latest()) begin(batch, behind);
   }
   void truncate_from_end(Offset end) { note(epochs_.truncate_from_end(end)); }
@@ -71,6 +72,7 @@ class LogEpochs {
   LeaderEpoch stored_epoch_;
   LeaderEpoch leader_epoch_{INT32_MAX};  // of the present leader; batches of a higher epoch are not noted
   bool changed_ = false;
+  bool is_due_with_first_batch_ = false;
 };
 
 }  // namespace quokka

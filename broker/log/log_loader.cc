@@ -377,7 +377,7 @@ Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recov
   log.is_compacted = log_->config_->cleanup_compact;
   log.has_other_gaps = has_gaps_;
   log.has_topic_id = log_->topic_.metadata().has_value();
-  // The flush of a log without batches writes a checkpoint without entries, which counts as none.
+  // The flush of a log without batches may write a checkpoint without entries, which counts as none.
   log.has_epoch_checkpoint = stored_epochs_ ? !stored_epochs_->entries().empty() : find_entry(**listed, "leader-epoch-checkpoint") != nullptr;
   log.has_derived_files = has_derived_files(**listed, found_[index].base);
   log.is_checkpointed_in_first_segment = log.recovery_point && found_[0].base < *log.recovery_point && *log.recovery_point <= found_[1].base;
@@ -621,7 +621,9 @@ Status LogLoader::begin_epochs(size_t first) {
 
 void LogLoader::finish_epochs() {
   LeaderEpochs epochs = batch_epochs_->take();
-  const bool is_stored = stored_epochs_ && stored_epochs_->entries() == epochs.entries();
+  // An empty log needs no checkpoint, but a damaged one must be replaced.
+  const bool needs_none = found_.size() == 1 && found_[0].bytes == 0 && entries_ && find_entry(*entries_, "leader-epoch-checkpoint") == nullptr;
+  const bool is_stored = stored_epochs_ ? stored_epochs_->entries() == epochs.entries() : needs_none;
   log_->epochs_.load(std::move(epochs), is_stored);
 }
 

@@ -24,7 +24,7 @@ struct LogEvidence {
   bool is_compacted = false;             // cleanup.policy contains compact.
   bool has_other_gaps = false;           // Some batches of a segment are not consecutive.
   bool has_topic_id = false;
-  bool has_epoch_checkpoint = false;  // The first flush of a log writes it.
+  bool has_epoch_checkpoint = false;  // The first flush of a log with batches writes it.
   bool has_derived_files = false;     // Some segment has an index or a producer snapshot.
   // The recovery point lies in the first segment, so no roll needs to have left such files yet.
   bool is_checkpointed_in_first_segment = false;

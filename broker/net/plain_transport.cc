@@ -24,7 +24,11 @@ class PlainTransport final : public Transport {
   PlainTransport(boost::asio::io_context& io, int fd, bool is_v6) : socket_(io, is_v6 ? tcp::v6() : tcp::v4(), fd), fd_(fd) {}
 
   IoResult read(std::span<const iovec> into) override {
-    ssize_t got = ::readv(fd_, into.data(), static_cast<int>(into.size()));
+    // Unlike readv, this call bypasses the kernel's file layer.
+    msghdr message{};
+    message.msg_iov = const_cast<iovec*>(into.data());
+    message.msg_iovlen = into.size();
+    ssize_t got = ::recvmsg(fd_, &message, MSG_DONTWAIT);
     if (got > 0) return {IoResult::Kind::moved, static_cast<size_t>(got), 0};
     if (got == 0) return {IoResult::Kind::ended, 0, 0};
     return failed_or_would_block();

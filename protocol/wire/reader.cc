@@ -151,7 +151,8 @@ bool Reader::array(Elements& elements, const ElementType& type, Name name, Versi
   if (length == kBad) return false;
   elements = {nullptr, length == kNull ? 0 : static_cast<size_t>(length), length != kNull};
   if (elements.count == 0) return true;
-  if (elements.count * smallest_size(schema_, version_, type) > left()) {
+  // Computing the smallest size costs as much as reading an element, so it is skipped if the array takes less memory than the bytes that are left.
+  if (elements.count * type.size > left() && elements.count * smallest_size(schema_, version_, type) > left()) {
     fail(name, "it claims " + std::to_string(length) + " elements in " + std::to_string(left()) + " bytes");
     return false;
   }
