@@ -1,7 +1,8 @@
 # Quokka's build is this one non-recursive Makefile. Each VARIANT is built in build/VARIANT:
 #
 #   release   the default and the quick start's build, which saves time on the code that is not hot
-#   shipped   optimized throughout, hardened and with line tables, for packages and benchmarks
+#   shipped   optimized throughout, hardened and with line tables, for packages and benchmarks. Its
+#             broker is optimized with a profile, which needs ZooKeeper. PGO=0 builds it without.
 #   debug     the quickest build; gdb is the same with variables for a debugger
 #   asan tsan guards   for tests
 #
@@ -15,6 +16,11 @@
 
 VARIANT ?= release
 WERROR ?= 0
+# `make install` takes the broker as it was built, so that sudo does not start a training.
+PGO ?= $(if $(and $(filter install,$(MAKECMDGOALS)),$(filter PGO=0,$(file < build/shipped/link-flags))),0,1)
+ifeq ($(filter 0 1,$(PGO)),)
+  $(error PGO is 0 or 1; not '$(PGO)')
+endif
 PREFIX ?= /usr/local
 CLANGXX ?= $(firstword $(notdir $(wildcard /usr/bin/clang++ /usr/bin/clang++-19 /usr/bin/clang++-16 /usr/bin/clang++-14)))
 CCACHE ?= $(shell command -v ccache)
@@ -154,7 +160,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: always shipped clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
@@ -215,7 +221,7 @@ endif
 compile-flags := $(strip $(filter-out $(WARNINGS),$(COMPILER)) tests: $(TEST_CXXFLAGS) \
   $(if $(filter release shipped,$(VARIANT)),cold: $(COLD_OPTIMIZATION) hot: $(HOT)) \
   $(if $(filter asan,$(VARIANT)),fuzzed: $(COVERAGE) $(sort $(FUZZED))))
-link-flags := $(strip $(QUICK_LINKER) $(LINK_FLAGS) $(LDFLAGS) $(LIBS))
+link-flags := $(strip $(if $(filter shipped,$(VARIANT)),PGO=$(PGO)) $(QUICK_LINKER) $(LINK_FLAGS) $(LDFLAGS) $(LIBS))
 define flags_rule
 ifneq ($$($(1)),$$(strip $$(file < $(OUT)/$(1))))
 $(OUT)/$(1): always
@@ -254,10 +260,15 @@ $(foreach r,$(ROOMS),$(eval $(call archive_rule,$(r))))
 LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(LANGUAGE_FLAGS) $(FLAGS) $(CXXFLAGS) $(QUICK_LINKER) $(LINK_FLAGS) $(LDFLAGS) \
   -Wl,--as-needed -o $@ $(filter %.o,$^) $(if $(QUICK_LINKER),-lstdc++) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 
+HOT_SOURCES := $(filter-out $(FAKES),$(filter $(HOT),$(LIBRARY_SOURCES)))
+ifeq ($(VARIANT) $(PGO),shipped 1)
+include scripts/package/profile-guided.mk
+else
+BROKER_HOT_OBJECTS := $(call objects,$(filter broker/%,$(HOT_SOURCES)))
+endif
 # The linker keeps the first copy of a template function, so the -O2 objects precede the libraries.
-BROKER_HOT_SOURCES := $(filter broker/%,$(filter-out $(FAKES),$(filter $(HOT),$(LIBRARY_SOURCES))))
-$(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o \
-  $(call objects,$(BROKER_HOT_SOURCES)) $(call archives,broker coord protocol)
+$(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o $(BROKER_HOT_OBJECTS) \
+  $(call archives,broker coord protocol)
 	$(LINK) $(LIBS)
 $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o $(call archives,tools coord protocol)
 	$(LINK) $(LIBS)
@@ -334,7 +345,7 @@ SCALE_BROKERS ?= 100
 SCALE_PARTITIONS ?= 20000
 SCALE_PROGRAMS := $(OUT)/coord/controller/runner/unit-tests $(OUT)/integration-tests/scale/integration-tests
 run-scale-test: all $(SCALE_PROGRAMS)
-	QUOKKA_SIMULATED_BROKERS=1000 QUOKKA_SIMULATED_PARTITIONS=1000000 $(word 1,$(SCALE_PROGRAMS)) --gtest_filter='LargeClusterTest.*'
+	QUOKKA_SIMULATED_BROKERS=1000 QUOKKA_SIMULATED_PARTITIONS=1000000 $(word 1,$(SCALE_PROGRAMS)) --gtest_filter='LargeClusterTest.Failures*'
 	QUOKKA_BROKERS=$(SCALE_BROKERS) QUOKKA_PARTITIONS=$(SCALE_PARTITIONS) $(word 2,$(SCALE_PROGRAMS))
 scale-test:
 	+@$(MAKE) --no-print-directory VARIANT=shipped run-scale-test

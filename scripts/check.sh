@@ -102,7 +102,7 @@ run_tests() {
   step build integration-programs
   begin_in_background "build of unit tests" unit-programs
   if [ "$all" = 1 ]; then
-    begin_in_background "shipped build" VARIANT=shipped all simulation-program
+    begin_in_background "shipped build" VARIANT=shipped training-programs simulation-program
   fi
   step "integration tests" integration-test
   end_in_background "build of unit tests"
@@ -112,6 +112,8 @@ run_tests() {
 run_rest_of_ci() {
   step "build of mixed tests" mixed-program
   end_in_background "shipped build"
+  # The training runs a cluster, which must not have the lowest priority.
+  step "profile-guided build" shipped
   begin_in_background "sanitizer build" VARIANT=asan all unit-programs fuzz-programs
   step "mixed cluster" short-mixed-test
   step packages install-test

@@ -4,12 +4,13 @@ ARG DEBIAN=debian:12
 FROM $DEBIAN AS build
 WORKDIR /source
 COPY scripts/packages.sh scripts/
-RUN bash -c '. scripts/packages.sh && install_packages dpkg-dev $(build_packages "$(debian_release)")'
+RUN bash -c '. scripts/packages.sh && install_packages dpkg-dev $(build_packages "$(debian_release)") $(run_packages)'
 COPY . .
 # The build context has no .git, so the commit is an argument.
 ARG VERSION
 ARG COMMIT=unknown
-RUN make -s -j"$(nproc)" tar COMMIT="$COMMIT" ${VERSION:+VERSION="$VERSION"} && mkdir /opt/quokka && tar -xzf build/quokka-*.tar.gz --strip-components=1 -C /opt/quokka
+ARG PGO=1
+RUN make -s -j"$(nproc)" tar COMMIT="$COMMIT" PGO="$PGO" ${VERSION:+VERSION="$VERSION"} && mkdir /opt/quokka && tar -xzf build/quokka-*.tar.gz --strip-components=1 -C /opt/quokka
 
 # `docker build --target symbols --output . ...` writes the symbols of the image's programs.
 FROM scratch AS symbols
