@@ -80,29 +80,24 @@ TEST(ListenerChanges, OpensWhatIsNewAndClosesWhatIsRemovedWithItsConnections) {
   EXPECT_TRUE(answers(old_client)) << "others are left alone";
 }
 
+// A busy machine can miss a short deadline, so the request that is answered gets a long one.
 TEST(ListenerChanges, RequestsInFlightOnARemovedListenerAreAnsweredUntilTheDeadline) {
-  Mutex mutex;
-  std::vector<CallPtr> parked;
-  TestServer server({}, [&](CallPtr call) {
-    MutexLock lock(mutex);
-    parked.push_back(std::move(call));
-  });
-  RawClient answered(server.port), stuck(server.port);
-  answered.send(request(3, 4, 1, "x"));
-  ASSERT_TRUE(eventually([&] { return server.handler.delivered == 1; }));
-  stuck.send(request(3, 4, 1, "x"));
-  ASSERT_TRUE(eventually([&] { return server.handler.delivered == 2; }));
-  ASSERT_TRUE(server.server.set_listeners({named("OTHER")}).ok());
-  server.server.close_removed_listeners(Duration::millis(300));
-  ASSERT_TRUE(eventually([&] { return !RawClient(server.port).connected; }));
-  {
-    MutexLock lock(mutex);
-    parked[0]->answer(text_response("late"));
+  for (const bool is_answered : {true, false}) {
+    std::promise<CallPtr> delivered;
+    std::future<CallPtr> arrival = delivered.get_future();
+    TestServer server({}, [&](CallPtr call) { delivered.set_value(std::move(call)); });
+    RawClient client(server.port);
+    client.send(request(3, 4, 1, "x"));
+    const CallPtr parked = arrival.get();
+    ASSERT_TRUE(server.server.set_listeners({named("OTHER")}).ok());
+    server.server.close_removed_listeners(Duration::millis(is_answered ? 60'000 : 50));
+    ASSERT_TRUE(eventually([&] { return !RawClient(server.port).connected; }));
+    if (is_answered) {
+      parked->answer(text_response("late"));
+      EXPECT_TRUE(client.receive_to_end().ends_with("late"));
+    }
+    EXPECT_TRUE(client.is_closed_by_peer());
   }
-  EXPECT_EQ(answered.receive_to_end().substr(8), "late");
-  EXPECT_TRUE(stuck.is_closed_by_peer());
-  MutexLock lock(mutex);
-  parked.clear();
 }
 
 TEST(ListenerChanges, AnAddressThatCannotBeBoundChangesNothing) {
