@@ -275,10 +275,10 @@ $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o $(call arc
 # The programs of `make tar` load the libraries in the archive. OpenSSL is linked statically and not
 # exported, so that the machine's Kerberos library and libcurl can load their own version.
 PORTABLE_PROGRAMS := $(PROGRAMS:$(OUT)/%=$(OUT)/portable/%)
-$(PORTABLE_PROGRAMS): LINK_FLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
+$(PORTABLE_PROGRAMS): private LINK_FLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
 # mold runs out of memory on this link.
-$(PORTABLE_PROGRAMS): QUICK_LINKER :=
-$(PORTABLE_PROGRAMS): LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
+$(PORTABLE_PROGRAMS): private QUICK_LINKER :=
+$(PORTABLE_PROGRAMS): private LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
 $(UNIT_PROGRAMS): $(OUT)/%/unit-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(ARCHIVES)
 	$(LINK) $(LIBS) -lgtest_main -lgmock -lgtest
 $(INTEGRATION_PROGRAMS): $(OUT)/%/integration-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(call archives,$(ROOMS))

@@ -7,26 +7,27 @@ set -euo pipefail
 # The builder's own variables, such as Java's options, must not reach the servers.
 if [ -z "${QUOKKA_IS_TRAINING:-}" ]; then
   exec env -i QUOKKA_IS_TRAINING=1 PATH="$PATH" ${JAVA_HOME:+"JAVA_HOME=$JAVA_HOME"} \
-    ${ZOOKEEPER_JAR:+"ZOOKEEPER_JAR=$ZOOKEEPER_JAR"} "$0" "$@"
+    ${ZOOKEEPER_JAR:+"ZOOKEEPER_JAR=$ZOOKEEPER_JAR"} \
+    ${LD_LIBRARY_PATH:+"LD_LIBRARY_PATH=$LD_LIBRARY_PATH"} "$0" "$@"
 fi
 QUOKKA_BIN=$(readlink -f "$1")
 export QUOKKA_BIN
 objects=("${@:2}")
 sources=$(dirname "$(readlink -f "$0")")/../..
-tree=$QUOKKA_BIN/tree
+# ZooKeeper misreads a path that is not ASCII, which that of the sources may be.
+tree=$(mktemp -d /var/tmp/quokka-training-XXXXXX)
 scripts=$tree/scripts
-cluster=$QUOKKA_BIN/cluster
+cluster=$tree/cluster
 log=$QUOKKA_BIN/training.log
 
 finish() {
   local status=$?
   if [ -d "$cluster" ]; then "$scripts/cluster-stop.sh" --dir "$cluster" --kill >> "$log" 2>&1; fi
-  if [ "$status" -eq 0 ]; then
-    rm -rf "$cluster" "$tree"
-  elif [ "$status" -lt 128 ]; then
+  rm -rf "$tree"
+  if ((status > 0 && status < 128)); then
     tail -n 20 "$log" >&2
     echo "The training of the broker has failed, see $log. It needs ZooKeeper" \
-      "(apt-get install zookeeper default-jre-headless) and 2 GB of free disk space. With PGO=0," \
+      "(apt-get install zookeeper default-jre-headless) and 2 GB in /var/tmp. With PGO=0," \
       "make builds a broker that needs no training and about 15 % more CPU." >&2
   fi
 }
@@ -37,7 +38,8 @@ copy_scripts() {
   mkdir -p "$scripts" "$tree/config"
   cp "$sources"/scripts/*.sh "$scripts"
   cp "$sources/config/log4j.properties" "$tree/config"
-  echo group.initial.rebalance.delay.ms=0 > "$tree/config/server.properties"
+  printf '%s\n' group.initial.rebalance.delay.ms=0 quokka.log.dir.reserve.bytes=0 \
+    > "$tree/config/server.properties"
   echo admin.enableServer=false > "$tree/config/zookeeper.properties"
 }
 
