@@ -340,9 +340,9 @@ short-mixed-test: mixed-program shipped
 	@$(LAY_OUT_KAFKA)
 	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
 # The long form of two tests that CI runs with small clusters: the controller alone, and then real
-# brokers. Two cores cannot carry 300 of them.
-SCALE_BROKERS ?= 100
-SCALE_PARTITIONS ?= 20000
+# brokers.
+SCALE_BROKERS ?= 300
+SCALE_PARTITIONS ?= 60000
 SCALE_PROGRAMS := $(OUT)/coord/controller/runner/unit-tests $(OUT)/integration-tests/scale/integration-tests
 run-scale-test: all $(SCALE_PROGRAMS)
 	QUOKKA_SIMULATED_BROKERS=1000 QUOKKA_SIMULATED_PARTITIONS=1000000 $(word 1,$(SCALE_PROGRAMS)) --gtest_filter='LargeClusterTest.Failures*'
