@@ -165,7 +165,7 @@ class FetchSession final : public IdlePartitions {
   int32_t epoch_ = 1;  // expected next
   MonoTime last_used_{0};
   MonoTime looked_at_all_{0};
-  // These two are set at each look, when the leader records how long the follower may be silent.
+  // These two change only when a fetch reads all partitions, because only then does each learn how long the follower may be silent.
   Duration between_looks_;
   int64_t idle_factor_ = 1;
   size_t cached_size_ = 0;

@@ -37,7 +37,7 @@ struct Parts {
 };
 
 // A new controller has omitted partitions that it expects this broker to have. If a topic lacks them, producers would hash their keys over too few
-// partitions. Such a topic waits for the complete update that the wrong digest causes.
+// partitions. Such a topic is ignored, and the controller sends it whole when it sees that the digests differ.
 void drop_incomplete_topics(const ClusterView& view, ClusterUpdate& update) {
   std::erase_if(update.topics, [&](const TopicView& topic) {
     const TopicView* known = view.topic(topic.name);

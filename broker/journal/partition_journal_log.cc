@@ -101,8 +101,8 @@ Status PartitionJournalLog::delete_before(Offset end) {
 
 bool PartitionJournalLog::is_under_min_isr() { return partition_->permit_append(kAcksAll).code() == ErrorCode::NOT_ENOUGH_REPLICAS; }
 
-// Appends are rejected from the loss of the broker's registration until the controller confirms the leadership. AckHold covers the time before the
-// broker learns of that loss.
+// AckHold detects a freeze or a network partition. Once the broker learns that its ZooKeeper session has expired, permit_append() fails instead,
+// until the controller confirms the leadership again.
 bool PartitionJournalLog::may_be_deposed() {
   return ack_hold_.may_have_missed_failover(clock_.now()) || partition_->permit_append(kAcksAll).code() == ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }

@@ -89,7 +89,7 @@ const Exchange* Connection::waits_for_admission() const {
 }
 
 void Connection::check_deadlines(MonoTime now) {
-  // A broker of a large cluster has hundreds of these connections, and their fetches have deadlines of their own.
+  // A follower's waiting fetch has its own deadline, so its connection needs no check. A large cluster has hundreds of them on each broker.
   if (has_parked_follower_ && order_.size() > 0 && writer_.empty() && size_filled_ == 0 && !peer_closed_at_) return;
   const ServerSettings& settings = lane_.server.settings;
   if (state_.is_lingering()) {

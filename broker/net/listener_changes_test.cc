@@ -80,7 +80,8 @@ TEST(ListenerChanges, OpensWhatIsNewAndClosesWhatIsRemovedWithItsConnections) {
   EXPECT_TRUE(answers(old_client)) << "others are left alone";
 }
 
-// A busy machine can miss a short deadline, so the request that is answered gets a long one.
+// The test runs twice. With a long deadline, a late response must arrive even on a busy machine.
+// With a short one, the connection of a request without a response must be closed.
 TEST(ListenerChanges, RequestsInFlightOnARemovedListenerAreAnsweredUntilTheDeadline) {
   for (const bool is_answered : {true, false}) {
     std::promise<CallPtr> delivered;

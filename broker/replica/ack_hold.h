@@ -47,7 +47,7 @@ class AckHold {
 
   // Without witnesses, as with fewer than three live brokers, this broker cannot be suspected.
   void set_has_witnesses(bool has_witnesses) { has_witnesses_ = has_witnesses; }
-  // The interval that a witness has asked for last. It follows that broker's silence.
+  // The interval of the last heartbeat, which depends on its sender's quokka.failover.silence.ms.
   void set_heartbeat_interval(Duration interval) { heartbeat_interval_us_ = interval.us; }
   // Returns true if a failover may have happened that this broker has not heard of. If the
   // witnesses have a much longer silence, every heartbeat is late, and a hold proves nothing.

@@ -340,9 +340,9 @@ std::optional<StateChange> ControllerCore::describe_change(const Proposal& propo
   return change;
 }
 
-// Clients need a new leader at once. A broker that has not heard of an ISR expansion only
-// underrates the partition's health. The removal of a suspect and the steps of a reassignment also
-// raise the leader epoch, so consumers that check it retry until the update, but producers go on.
+// Returns true for an ISR expansion, the removal of a suspect from the ISR, and a step of a
+// reassignment, unless the leader changes. Delaying their UpdateMetadata does not affect producers.
+// A removal or a step raises the leader epoch, so consumers that check it retry until the update.
 bool ControllerCore::can_metadata_wait(const Proposal& proposal) const {
   const std::optional<LeaderAndIsr>& before = picture_.partition(proposal.tp)->state;
   const LeaderAndIsr& after = proposal.state;

@@ -1,5 +1,6 @@
-// Hashes of metadata, by which the controller checks what a broker's view has. Equal metadata may
-// hash differently in another release, which only makes the controller send it again.
+// Hashes of the live brokers and of the partition states. A broker returns them in its
+// UpdateMetadata response, and the controller compares them with its own. If two releases hash the
+// same metadata differently, the controller only sends it again.
 #pragma once
 
 #include <cstdint>

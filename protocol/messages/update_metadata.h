@@ -8,7 +8,8 @@
 // If the brokers are tagged, a response with STALE_CONTROLLER_EPOCH has the newest controller epoch that the receiver knows in its own tag 31.
 // Tags 24 to 26 of a partition are the logs of its live replicas while it is offline, and its eligible leader replicas. Tag 27 lists its replicas on
 // full disks. Tags 29 and 30 of a broker are BrokerView::has_heartbeats and BrokerView::is_suspected.
-// Tags 29 and 30 of the request and of the response let the controller omit what the receiver has (MetadataDeltas).
+// In the request itself, tag 29 says that unchanged partitions are omitted, and tag 30 that the live brokers are. The response then has hashes of the
+// receiver's partitions (tag 29) and brokers (tag 30), by which the controller checks that nothing is missing. See MetadataDeltas.
 #pragma once
 
 #include "protocol/messages/api_table.h"
