@@ -188,6 +188,7 @@ UNIT = [
     ("A8", "broker/journal", "Journal.*"),
     ("H55 a", "broker/journal", "Journal.*"),
     ("H55 b", "broker/journal", "Journal.*"),
+    ("H55 c", "broker/handlers", "GroupHandlersTest.ACoordinatorThatMayHaveBeenReplaced*"),
     ("markers lost", "broker/txn", "MarkerSender*"),
     ("ids stay", "broker/journal", "CoordinatorTopicTest.ATopicThatGrows*"),
     ("internal topics", "broker/handlers", "TopicHandlersTest.InternalTopics*"),

@@ -132,9 +132,13 @@ TEST_F(GroupHandlersTest, ACoordinatorThatMayHaveBeenReplacedServesNoOffsets) {
   EXPECT_EQ(fetch("g", 5)->response.error_code, ErrorCode::NONE) << "it has no witnesses";
   hold.set_has_witnesses(true);
   EXPECT_EQ(fetch("g", 5)->response.error_code, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) << "its heartbeats have stopped";
-  hold.set_heartbeat_interval(Duration::seconds(2));
+  hold.on_heartbeat_interval(Duration::millis(100));
+  hold.on_heartbeat_interval(Duration::seconds(2));
+  EXPECT_EQ(fetch("g", 5)->response.error_code, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) << "only one witness has a longer silence";
+  for (int i = 0; i < 10; ++i) hold.on_heartbeat_interval(Duration::seconds(2));
+  hold.on_heartbeat_interval(Duration());  // a witness has reconnected
   EXPECT_EQ(fetch("g", 5)->response.error_code, ErrorCode::NONE) << "its witnesses have a longer silence";
-  hold.set_heartbeat_interval(Duration::millis(100));
+  hold.on_heartbeat_interval(Duration::millis(100));
   loop().advance(Duration::seconds(2));
   ASSERT_EQ(fetch("g", 5)->response.topics[0].partitions[0].committed_offset, Offset(60));
   broker_->replicas->on_registration_lost(cluster_.epoch(1));
@@ -305,8 +309,17 @@ TEST_F(GroupHandlersTest, OffsetsInATransactionHaveTheTopicMade) {
   ASSERT_NE(broker_->node.view.get()->topic(kGroupMetadataTopic), nullptr);
   EXPECT_EQ(add(), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) << "how many partitions there are is read now";
   EXPECT_EQ(add(), ErrorCode::NONE);
+  const auto verify = [&] {
+    std::vector<ErrorCode> errors;
+    broker_->transactions->verify("id", {request.producer_id, request.producer_epoch}, {{std::string(kGroupMetadataTopic), PartitionIndex(1)}},
+                                  [&](std::vector<ErrorCode> found) { errors = std::move(found); });
+    loop().advance(Duration::millis(10));
+    return errors;
+  };
+  EXPECT_EQ(verify(), std::vector{ErrorCode::NONE});
   broker_->replicas->on_registration_lost(cluster_.epoch(1));
   EXPECT_EQ(add(), ErrorCode::NOT_COORDINATOR) << "a repetition writes nothing, but another coordinator may have ended the transaction";
+  EXPECT_EQ(verify(), std::vector{ErrorCode::NOT_COORDINATOR});
 }
 
 TEST_F(GroupHandlersTest, OffsetsOfVersionZeroLieInZookeeper) {

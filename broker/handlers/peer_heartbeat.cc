@@ -20,7 +20,7 @@ void handle(CallPtr call, Decoded<PeerHeartbeatRequest> decoded, const BrokerIde
   if (const BrokerId busy = decoded.request.busy_broker_id; busy.value >= 0) {
     responder.on_busy_notice(busy);
   } else {
-    replicas.ack_hold().set_heartbeat_interval(wait);
+    replicas.ack_hold().on_heartbeat_interval(wait);
     replicas.ack_hold().on_heartbeat(call->loop().now());
   }
   responder.respond_after(wait, std::move(call));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/log/append_rules.h"
+#include "protocol/base/guard.h"
 #include "protocol/records/validate.h"
 
 namespace quokka {
@@ -104,6 +105,7 @@ bool PartitionJournalLog::is_under_min_isr() { return partition_->permit_append(
 // AckHold detects a freeze or a network partition. Once the broker learns that its ZooKeeper session has expired, permit_append() fails instead,
 // until the controller confirms the leadership again.
 bool PartitionJournalLog::may_be_deposed() {
+  if (!guard_on("H55 c")) return false;
   return ack_hold_.may_have_missed_failover(clock_.now()) || partition_->permit_append(kAcksAll).code() == ErrorCode::NOT_LEADER_OR_FOLLOWER;
 }
 

@@ -47,12 +47,18 @@ class AckHold {
 
   // Without witnesses, as with fewer than three live brokers, this broker cannot be suspected.
   void set_has_witnesses(bool has_witnesses) { has_witnesses_ = has_witnesses; }
-  // The interval of the last heartbeat, which depends on its sender's quokka.failover.silence.ms.
-  void set_heartbeat_interval(Duration interval) { heartbeat_interval_us_ = interval.us; }
-  // Returns true if a failover may have happened that this broker has not heard of. If the
+  // Takes the interval of each heartbeat, which depends on its sender's quokka.failover.silence.ms.
+  void on_heartbeat_interval(Duration interval) {
+    if (interval.us == 0) return;  // the first heartbeat of a connection does not wait
+    if (interval.us <= silence_us_ / 3)
+      slow_heartbeats_ = 0;
+    else
+      slow_heartbeats_ = slow_heartbeats_ == kNone ? kSlowHeartbeatsMax : slow_heartbeats_ + 1;
+  }
+  // Returns true if a failover may have happened that this broker has not heard of. If all
   // witnesses have a much longer silence, every heartbeat is late, and a hold proves nothing.
   bool may_have_missed_failover(MonoTime now) {
-    if (!has_witnesses_ || heartbeat_interval_us_ > silence_us_ / 3) return false;
+    if (!has_witnesses_ || slow_heartbeats_ >= kSlowHeartbeatsMax) return false;
     return until(now) > now || is_cut_off(now);
   }
 
@@ -71,9 +77,11 @@ class AckHold {
 
  private:
   static constexpr int64_t kNone = INT64_MIN;
+  // A run of this many slow heartbeats shows that no witness sends fast ones.
+  static constexpr int64_t kSlowHeartbeatsMax = 8;
 
   std::atomic<bool> has_witnesses_{false};
-  std::atomic<int64_t> heartbeat_interval_us_{0};
+  std::atomic<int64_t> slow_heartbeats_{kNone};  // consecutive ones; kNone before any heartbeat
   std::atomic<int64_t> silence_us_{0};
   std::atomic<int64_t> session_timeout_us_{0};
   std::atomic<int64_t> last_heartbeat_us_{kNone};
