@@ -8,6 +8,7 @@
 
 #include "coord/session/connect_string.h"
 #include "coord/session/ensemble_addresses.h"
+#include "coord/session/oversized_writes.h"
 #include "coord/session/session_file.h"
 #include "coord/session/zookeeper_handle.h"
 #include "coord/session/zookeeper_tunnel.h"
@@ -164,6 +165,7 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   std::map<WatchKey, WatchPlace> watches;
   std::vector<ZookeeperListener*> listeners;
   Function<void(Duration)> latency_observer = [](Duration) {};
+  OversizedWrites oversized{zookeeper_request_bytes_max({})};
   uint64_t authentication_failures = 0;
   std::set<int64_t> own_ids;
   uint64_t next_call = 1;
@@ -297,7 +299,15 @@ void ZookeeperClient::Core::call(ZkRequest::Kind kind, std::vector<ZkOp> ops, st
   operation.called_at = loop.now();
   if (scope.is_closed()) return;
   if (!has_valid_paths(operation.request)) return fail_later(std::move(operation), ZkOutcome::invalid_argument);
-  if (const size_t bytes = bytes_of(operation.request, connect.chroot.size()); bytes > settings.request_bytes_max) {
+  const size_t bytes = bytes_of(operation.request, connect.chroot.size());
+  if (operation.request.is_write() && oversized.rejects(bytes, loop.now())) {
+    log_error_every(Duration::seconds(10),
+                    "A write of {} bytes to znode {} is not sent, because ZooKeeper keeps closing the connection for writes of that size. "
+                    "Set -Djute.maxbuffer on all ZooKeeper servers as high as in the brokers' KAFKA_OPTS, and try again after a minute",
+                    bytes, std::ranges::max(operation.request.ops, {}, [](const ZkOp& op) { return op.data ? op.data->size() : 0; }).path);
+    return fail_later(std::move(operation), ZkOutcome::invalid_argument);
+  }
+  if (bytes > settings.request_bytes_max) {
     log_warn_every(Duration::seconds(10),
                    "A ZooKeeper request of {} bytes is not sent, because the limit is {}. To raise it to at most 4 MiB, set "
                    "-Djute.maxbuffer on the ZooKeeper servers and in the brokers' KAFKA_OPTS",
@@ -374,6 +384,11 @@ void ZookeeperClient::Core::on_answer(size_t index, uint64_t call, ZkAnswer answ
     session.held.insert(session.sent.extract(found));
     return;
   }
+  if (request.is_write()) {
+    const size_t bytes = bytes_of(request, connect.chroot.size());
+    if (answer.outcome == ZkOutcome::connection_loss) oversized.on_connection_loss(bytes, loop.now());
+    if (answer.outcome == ZkOutcome::ok) oversized.on_response(bytes);
+  }
   Operation operation = std::move(session.sent.extract(found).mapped());
   if (operation.request.watch == Watch::yes) {
     const bool is_set = answer.outcome == ZkOutcome::ok ||
@@ -435,6 +450,7 @@ void ZookeeperClient::Core::on_connected(Session& session, const SessionKey& key
   if (session.index == 0) {
     timeout_ms = timeout;
     silence_timer.cancel();
+    oversized.on_connected();
     if (is_new || expiring) {
       id = key.id;
       own_ids.insert(id);

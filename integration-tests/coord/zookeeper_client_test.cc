@@ -176,6 +176,17 @@ TEST_F(RealZookeeper, TooLargeARequestIsRefusedHere) {
   EXPECT_TRUE(zk.is_connected());
 }
 
+TEST_F(RealZookeeper, AWriteAboveTheServersLimitIsNotRetriedForLong) {
+  ZookeeperSettings settings = harness.settings();
+  settings.request_bytes_max = 4 << 20;
+  settings.session_timeout_ms = 20000;
+  ZookeeperClient& zk = connect(settings);
+  const std::string data(1100000, 'x');
+  for (int i = 0; i < 3; ++i) ASSERT_EQ(create(zk, "/a", data).first, ZkOutcome::connection_loss);
+  EXPECT_EQ(create(zk, "/a", data).first, ZkOutcome::invalid_argument);
+  EXPECT_EQ(create(zk, "/a", "small").first, ZkOutcome::ok);
+}
+
 TEST_F(RealZookeeper, AnUnknownServerNameIsTriedAgainAndCanBeClosed) {
   ZookeeperSettings settings = harness.settings_for("no-such-host.invalid:2181");
   settings.reopen_delay = Duration::millis(10);
