@@ -1,6 +1,7 @@
 #include "broker/config/setting_changes.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string_view>
 
 #include "broker/config/broker_keys.h"
@@ -125,6 +126,10 @@ Result<Properties> apply_changes(SettingsOf whose, Properties stored,
                                                             : "";
     stored[change.key] =
         appends ? with_elements(now, change.value) : without_elements(now, change.value);
+    // DescribeConfigs could not return a longer string.
+    if (appends && stored[change.key].size() > std::max<size_t>(now.size(), INT16_MAX))
+      return invalid_config("The value of " + change.key +
+                            " would exceed 32767 bytes. Subtract elements first");
   }
   return stored;
 }

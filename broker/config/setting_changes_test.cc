@@ -28,6 +28,13 @@ TEST(SettingChanges, AppendAndSubtractBeginWithTheDefaultOfAList) {
             ErrorCode::UNKNOWN_SERVER_ERROR);
 }
 
+TEST(SettingChanges, AppendKeepsAValueShortEnoughToBeDescribed) {
+  const std::string key = "leader.replication.throttled.replicas";
+  const Properties stored{{key, std::string(32763, '1')}};
+  EXPECT_TRUE(changed(stored, {key, Operation::append, "0:1"}).ok());
+  EXPECT_EQ(changed(stored, {key, Operation::append, "0:12"}).code(), ErrorCode::INVALID_CONFIG);
+}
+
 TEST(SettingChanges, BrokersTakeWhatMayChangeWhileTheyRun) {
   ConfigSources sources;
   sources.fixed = {{"zookeeper.connect", "localhost:2181"}};
