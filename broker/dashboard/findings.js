@@ -22,6 +22,7 @@ const TITLES = {
   'log-not-cleaned': 'Compaction has stopped',
   'no-fast-failover': 'Failover waits for the ZooKeeper session timeout',
   'recent-failover': 'Failover in the last hour',
+  'registration-lost': 'A broker has lost its registration',
   'remote-store-unavailable': 'Remote storage is unavailable',
   'remote-store-full': 'Remote storage is full',
   'remote-conflict': 'Tiered storage has stopped to protect records',

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "protocol/base/log.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka {
@@ -206,7 +207,15 @@ FetchSessionPtr FetchSessions::create(const Request& request, MonoTime now) {
   {
     MutexLock lock(mutex_);
     // A drawn id that is taken, once in millions, costs a client its session this time.
-    if (id == 0 || sessions_.contains(id) || !make_room(request, now)) return nullptr;
+    if (id == 0 || sessions_.contains(id)) return nullptr;
+    if (!make_room(request, now)) {
+      if (request.from_follower)
+        log_warn_every(Duration::seconds(300),
+                       "A follower gets no fetch session, so it keeps polling all its partitions. The cache holds {} of at most {} sessions "
+                       "(max.incremental.fetch.session.cache.slots), with {} of at most {} partitions",
+                       sessions_.size(), settings_.sessions_max, partitions_, settings_.partitions_max);
+      return nullptr;
+    }
     session->last_used_ = session->looked_at_all_ = now;
     session->cached_size_ = request.wishes.size();
     session->between_looks_ = settings_.quiet_max;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/base/testing/log_capture.h"
+
 namespace quokka {
 namespace {
 
@@ -160,6 +162,15 @@ TEST_F(FetchSessionsTest, B28TheCacheIsBoundedAndEvictsTheIdleAndWhatIsWorthLess
   now_ = now_ + Duration::seconds(121);
   EXPECT_TRUE(open(0, 0, {wish("a", 0)}).session) << "idle ones go";
   EXPECT_EQ(sessions_.size(), 2u);
+}
+
+TEST_F(FetchSessionsTest, AFollowerThatGetsNoSessionIsLogged) {
+  const LogCapture log;
+  for (int i = 0; i < 2; ++i) open(0, 0, {wish("a", 0)}, {}, false, true);
+  EXPECT_FALSE(open(0, 0, {wish("a", 0)}).session);
+  EXPECT_FALSE(log.contains("no fetch session")) << "a consumer needs none";
+  EXPECT_FALSE(open(0, 0, {wish("a", 0)}, {}, false, true).session);
+  EXPECT_TRUE(log.contains("The cache holds 2 of at most 2 sessions"));
 }
 
 TEST_F(FetchSessionsTest, B28PartitionsOfAllSessionsTogetherAreBounded) {

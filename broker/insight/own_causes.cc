@@ -95,6 +95,10 @@ void OwnCauses::explain(const Question& question, Function<void(Problems)> done)
   }
   if (question.is_about_everything() && !session_.is_connected())
     found->push_back(explain_lost_zookeeper(self_));
+  // A broker that is still starting is not in its own view.
+  if (question.is_about_everything() && session_.is_connected() && context_.broker_epoch() < 0 &&
+      context_.view().get()->is_live(self_))
+    found->push_back(explain_lost_registration(self_));
   if (!question.topic && !question.group) add_clients(question, *found);
   if (controller_.is_active()) {
     const auto deletions = Gathering::begin(context_.loop(), gathering->expect());

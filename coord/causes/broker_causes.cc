@@ -32,6 +32,17 @@ Problem explain_lost_zookeeper(BrokerId broker) {
           "The broker connects again by itself."};
 }
 
+Problem explain_lost_registration(BrokerId broker) {
+  return {"registration-lost",
+          Severity::error,
+          broker_text(broker),
+          std::nullopt,
+          "It runs, but has lost its registration in ZooKeeper. It rejects writes, and its "
+          "metadata is outdated.",
+          "If this lasts, check whether another process has the same broker.id, and stop one of "
+          "the two. This broker's log names the other one."};
+}
+
 Problem explain_unreachable(BrokerId broker, std::string_view host, int32_t port,
                             const Error& error) {
   return {"unreachable",

@@ -13,6 +13,8 @@ namespace quokka {
 
 Problem explain_missing_controller();
 Problem explain_lost_zookeeper(BrokerId broker);
+// A broker is connected to ZooKeeper, but has not got its registration back.
+Problem explain_lost_registration(BrokerId broker);
 // A registered broker did not respond to another broker within `timeout`.
 Problem explain_silence(BrokerId broker, Duration timeout, const Error& error);
 // A client cannot connect to the advertised address of a broker.

@@ -183,6 +183,13 @@ TEST(Problems, AreReadable) {
   EXPECT_EQ(duration_text(Duration::seconds(3 * 86400)), "3 days");
 }
 
+TEST(Problems, AListThatMayHaveBeenCutOffSaysSo) {
+  Problems problems(999, {"behind", Severity::warning, "t-0", std::nullopt, "It is down.", ""});
+  EXPECT_EQ(text_of(problems, WallTime{0}).find("incomplete"), std::string::npos);
+  problems.push_back(problems.front());
+  EXPECT_NE(text_of(problems, WallTime{0}).find("The list may be incomplete"), std::string::npos);
+}
+
 TEST(BrokerCauses, ALogDirectoryIsReportedWhenItFailedOrIsNearlyFull) {
   EXPECT_EQ(explain(LogDirectoryFacts{kOne, "/a", true, -1, -1}).value().kind, "disk-failed");
   EXPECT_EQ(explain(LogDirectoryFacts{kOne, "/a", false, 100 << 20, 9 << 20}).value().cause,

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <vector>
 
+#include "coord/causes/incidents.h"
 #include "protocol/base/untrusted_text.h"
 
 namespace quokka {
@@ -45,6 +46,9 @@ std::string text_of(const Problems& problems, WallTime now) {
     text += "\n  " + escape_controls(problem.cause) + "\n";
     if (!problem.advice.empty()) text += "  What to do: " + escape_controls(problem.advice) + "\n";
   }
+  if (problems.size() >= kReportedProblemsMax)
+    text += "The list may be incomplete, because a broker reports at most " +
+            std::to_string(kReportedProblemsMax) + " problems.\n";
   return text;
 }
 

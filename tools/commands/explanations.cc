@@ -1,6 +1,7 @@
 #include "tools/commands/explanations.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "coord/causes/problem_messages.h"
@@ -20,6 +21,18 @@ Explanations explanations_in(const DescribeClusterResponse& response) {
   told.are_told = response.wall_ms >= 0;
   for (const auto& each : response.problems) told.problems.push_back(problem_of(each));
   return told;
+}
+
+// A broker that has lost its id to another process cannot be reached under that id, so only a user
+// who names it as the bootstrap server can learn about it.
+void add_lost_registration(BlockingClient& client, DescribeClusterRequest request,
+                           Problems& problems) {
+  request.explain_alone = true;
+  const auto answer = client.call<DescribeClusterResponse>(client.any_broker(), request);
+  if (!answer) return;
+  for (Problem& each : explanations_in(answer->message).problems)
+    if (each.kind == "registration-lost" && std::ranges::count(problems, each) == 0)
+      problems.insert(problems.begin(), std::move(each));
 }
 
 }  // namespace
@@ -57,7 +70,10 @@ Result<Explanations> ask_why(BlockingClient& patient, const Question& question) 
             outcome_of(answer->message.error_code, answer->message.error_message, "");
         !refused)
       return refused.error();
-    if (answer->message.wall_ms >= 0) return explanations_in(answer->message);
+    if (answer->message.wall_ms < 0) continue;
+    Explanations told = explanations_in(answer->message);
+    if (question.is_about_everything()) add_lost_registration(client, request, told.problems);
+    return told;
   }
   return Explanations();
 }
