@@ -141,7 +141,7 @@ void FailoverLog::on_moved(const MovedWorkBySuspect& moved, const Accusations& a
 
 std::string FailoverLog::figures_of(const Failover& failover) {
   return fmt::format(
-      "Leaderships moved: {}. ISRs that it left: {}. Those partitions were unavailable for about "
+      "Leaderships moved: {}. ISRs that it left: {}. Those partitions were unavailable for up to "
       "{} ms",
       failover.moved.leaderships, failover.moved.isrs, failover.took.to_millis());
 }

@@ -45,7 +45,7 @@ TEST_F(FailoverExplanationsTest, AKilledBrokerThatIsStillRegistered) {
   cluster().kill_broker(killed);
 
   EXPECT_TRUE(await_problem(cluster(), other, "broker-suspected", subject, suspicion).since);
-  await_problem(cluster(), other, "recent-failover", subject, "were unavailable for about");
+  await_problem(cluster(), other, "recent-failover", subject, "were unavailable for up to");
   await_problem(cluster(), other, "under-replicated", "kept-0", suspicion);
   await_problem(cluster(), other, "follower-suspected", "strict-0", "below min.insync.replicas");
   EXPECT_FALSE(problem_told_by(cluster(), other, "broker-silent", subject));
