@@ -116,7 +116,7 @@ class ToolsTest : public testing::Test {
              {"\\b1[0-9]{12}\\b", "TIME"},
              {"[0-9]{4}-[0-9]{2}-[0-9]{2}[ T][0-9:,.]+", "DATE"},
              {"TopicId: \\S{22}", "TopicId: ID"},
-             {"(avg_throughput\":)[0-9.E]+", "$1N"}})
+             {"(avg_throughput\":)[0-9.E]+(TIME)?", "$1N"}})
       text = replaced(text, pattern, by);
     if (command.lines == "numbers") text = replaced(text, "[0-9]+(\\.[0-9]+)?", "N");
     if (command.lines != "all") {
