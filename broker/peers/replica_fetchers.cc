@@ -65,7 +65,7 @@ class ReplicaFetchers::Fetcher {
     followed.truncating = followed.appending = followed.syncing = false;
     followed.caught_up = false;
     followed.answered = false;
-    settled_for_ = 0;
+    on_partition_added(name);
     changed_.insert(name);
     // The leader may just have returned, so the connection's backoff and a hanging connection attempt must not delay it.
     if (std::exchange(has_link_failed_, false)) link_.drop("connecting again for a new partition");
@@ -139,6 +139,12 @@ class ReplicaFetchers::Fetcher {
     session_.end(to_close);
     for (auto& [name, followed] : partitions_) followed.in_session = false;
     look_at_all_at_ = {};
+  }
+
+  // num.replica.fetchers may have changed since the partition was assigned. Only then are all partitions checked again, which would otherwise
+  // make the cost of each new topic grow with the number of partitions.
+  void on_partition_added(const TopicPartition& name) {
+    if (settled_for_ > 0 && fetcher_of(name, settled_for_) != std::get<size_t>(key_)) settled_for_ = 0;
   }
 
   void fetch();
@@ -240,7 +246,7 @@ void ReplicaFetchers::Fetcher::take_over(const TopicPartition& name, Followed fo
   if (!guard_on("H1 c")) followed.begun = false;
   partitions_.insert_or_assign(name, std::move(followed));
   changed_.insert(name);
-  settled_for_ = 0;
+  on_partition_added(name);
   wake();
 }
 
