@@ -180,24 +180,26 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
       item.partition->on_isr_written(item.proposal, guard_on("H12 b") ? ProposalOutcome::unknown : ProposalOutcome::superseded, std::nullopt);
     return;
   }
+  // A Kafka controller responds in any order, and a request may have all partitions of this broker.
+  std::map<TopicId, std::string> topic_names;
+  for (const auto& [name, item] : items) topic_names.try_emplace(item.partition->topic_id(), name.topic);
   for (const auto& topic : response->topics) {
+    const bool has_id = !topic.topic_id.is_zero();
+    TopicPartition answered{has_id ? topic_names[topic.topic_id] : std::string(topic.topic_name), {}};
     for (const auto& data : topic.partitions) {
-      for (auto at = items.begin(); at != items.end(); ++at) {
-        const PartitionPtr& partition = at->second.partition;
-        const bool same_topic = topic.topic_id.is_zero() ? at->first.topic == topic.topic_name : partition->topic_id() == topic.topic_id;
-        if (!same_topic || at->first.partition != data.partition_index) continue;
-        std::optional<CommittedPartitionState> state;
-        const ProposalOutcome outcome = outcome_of(data.error_code);
-        if (outcome == ProposalOutcome::done)
-          state = CommittedPartitionState{data.leader_epoch, data.partition_epoch, {data.isr.begin(), data.isr.end()}, data.leader_recovery_state == 1,
-                                          data.has_eligible};
-        if (outcome == ProposalOutcome::failed) flush_later();
-        if (outcome != ProposalOutcome::done)
-          log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));
-        partition->on_isr_written(at->second.proposal, outcome, std::move(state));
-        items.erase(at);
-        break;
-      }
+      answered.partition = data.partition_index;
+      const auto at = items.find(answered);
+      if (at == items.end() || (has_id && at->second.partition->topic_id() != topic.topic_id)) continue;
+      std::optional<CommittedPartitionState> state;
+      const ProposalOutcome outcome = outcome_of(data.error_code);
+      if (outcome == ProposalOutcome::done)
+        state = CommittedPartitionState{data.leader_epoch, data.partition_epoch, {data.isr.begin(), data.isr.end()}, data.leader_recovery_state == 1,
+                                        data.has_eligible};
+      if (outcome == ProposalOutcome::failed) flush_later();
+      if (outcome != ProposalOutcome::done)
+        log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));
+      at->second.partition->on_isr_written(at->second.proposal, outcome, std::move(state));
+      items.erase(at);
     }
   }
   // What the answer left out is asked again.
