@@ -185,8 +185,15 @@ Status LogLoader::complete_swap(Names& names) {
   return {};
 }
 
+Result<std::optional<std::string>> LogLoader::read_if_listed(std::string_view name) {
+  const auto listed = entries();
+  if (!listed) return listed.error();
+  if (find_entry(**listed, name) == nullptr) return std::optional<std::string>();
+  return disk_.read_file(path(name));
+}
+
 Status LogLoader::read_small_files() {
-  auto metadata = disk_.read_file(path("partition.metadata"));
+  auto metadata = read_if_listed("partition.metadata");
   if (!metadata) return metadata.error();
   // After a power cut it may be empty or full of zeros. The controller tells the topic id again, and the file is written anew.
   if (metadata->has_value() && trimmed(**metadata).empty()) {
@@ -199,7 +206,7 @@ Status LogLoader::read_small_files() {
                        "; if the topic was not deleted and created again since, delete the file and restart the broker, which writes it again"};
     log_->topic_.load(*topic);
   }
-  auto epochs = disk_.read_file(path("leader-epoch-checkpoint"));
+  auto epochs = read_if_listed("leader-epoch-checkpoint");
   if (!epochs && epochs.code() == kOutOfDescriptors) return epochs.error();
   if (!epochs) {
     note(epochs.error().message + "; the leader epochs are rebuilt from the record batches");
@@ -268,12 +275,22 @@ Status LogLoader::keep_useful_snapshots() {
   return {};
 }
 
+// The segment is absent or empty. LocalLog would also empty it and delete its indexes, which takes four more calls of the file system.
+Result<std::shared_ptr<File>> LogLoader::open_first_segment() {
+  const auto listed = entries();
+  if (!listed) return listed.error();
+  const std::string name = segment_file_name(log_->log_start(), ".log");
+  const auto is_expected = [&](const DirectoryEntry& entry) { return entry.name == "partition.metadata" || (entry.name == name && entry.size == 0); };
+  if (!std::ranges::all_of(**listed, is_expected)) return log_->local_.open_segment(log_->log_start());
+  return log_->files_.place()->open_segments().open(disk_, path(name), Disk::Open::create);
+}
+
 Status LogLoader::load_segments() {
   // LogTable::prepare leaves an empty first segment, which starts like a new one.
   const bool is_new = !opening_.clean && !stored_epochs_ && found_.size() == 1 && found_[0].bytes == 0 && found_[0].base == Offset(0);
   if (is_new && log_->log_start() == Offset(0)) found_.clear();
   if (found_.empty()) {
-    auto file = log_->local_.open_segment(log_->log_start());
+    auto file = open_first_segment();
     if (!file) return file.error();
     return log_->local_.start_segment(log_->log_start(), *std::move(file), opening_.now);
   }

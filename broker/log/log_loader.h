@@ -43,10 +43,12 @@ class LogLoader {
   Result<const std::vector<DirectoryEntry>*> entries();
   Status make_order();
   Status complete_swap(Names& names);
+  Result<std::optional<std::string>> read_if_listed(std::string_view name);
   Status read_small_files();
   Status apply_tier_mark();
   Status find_segments();
   Status keep_useful_snapshots();
+  Result<std::shared_ptr<File>> open_first_segment();
   Status load_segments();
   SegmentPtr segment_of(size_t index) const;
   Result<bool> reaches_recovery_point();
