@@ -22,7 +22,11 @@ const Accusation* find_suspicion(const Accusations& accusations, BrokerId id) {
 
 FailoverSubsystem::FailoverSubsystem(NodeContext& context)
     : context_(context),
-      responder_([this](BrokerId id) { scope_.post([this, id] { heartbeats_.on_busy(id); }); }),
+      responder_(
+          {[this](BrokerId id) { scope_.post([this, id] { heartbeats_.on_busy(id); }); },
+           [this](BrokerId id, BrokerEpoch epoch) {
+             scope_.post([this, id, epoch] { heartbeats_.on_controlled_shutdown({id, epoch}); });
+           }}),
       heartbeats_(context, [this] { publish_reports(); }),
       hung_disks_({context.loop(), context.pool(), context.ports().disk,
                    context.services().get<LogDirectories>()},

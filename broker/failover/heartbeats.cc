@@ -48,6 +48,10 @@ void Heartbeats::update(FailoverTiming timing) {
   scope_.post([this] { report_changes(); });
 }
 
+void Heartbeats::on_controlled_shutdown(const Incarnation& broker) {
+  if (links_.contains(broker)) detector_.on_controlled_shutdown(broker.id);
+}
+
 // The request times out, which closes its connection, only long after the subject counts as lost.
 // Until then, a late response still proves that the subject is alive.
 void Heartbeats::send(BrokerId id, Link& link) {

@@ -24,6 +24,8 @@ class Heartbeats {
   // Follows the brokers of the view and the timing. It stops all heartbeats if failover is off.
   void update(FailoverTiming timing);
   void on_busy(BrokerId id) { detector_.on_busy(id, context_.loop().now()); }
+  // Does nothing if this broker does not watch `broker`.
+  void on_controlled_shutdown(const Incarnation& broker);
   const std::vector<Detector::Loss>& losses() const { return losses_; }
 
  private:

@@ -12,6 +12,7 @@
 
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
+#include "broker/peers/heartbeat_responder.h"
 #include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/every_message.h"
 #include "protocol/records/batch_builder.h"
@@ -277,6 +278,7 @@ class AclLadder {
     broker_.rules->start([](const Status& status) { EXPECT_TRUE(status); });
     cluster_.loop.run_ready();
     broker_.broker_epoch = cluster_.epoch(1).value;
+    broker_.services->provide(heartbeats_);
     topic_id_ = broker_.create_topic(kTopicName, 1);
   }
 
@@ -356,6 +358,7 @@ class AclLadder {
 
   LogCapture log_;
   RunnerCluster cluster_;
+  HeartbeatResponder heartbeats_{{[](BrokerId) {}, [](BrokerId, BrokerEpoch) {}}};
   BrokerForTest broker_;
   TopicId topic_id_;
   std::set<std::string> seen_;

@@ -6,6 +6,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/peers/heartbeat_responder.h"
 #include "coord/controller/runner.h"
 #include "protocol/messages/controlled_shutdown.h"
 
@@ -14,9 +15,12 @@ namespace quokka {
 namespace controlled_shutdown {
 namespace {
 
-void handle(CallPtr call, Decoded<ControlledShutdownRequest> decoded, ControllerRunner& controller) {
-  const ControlledShutdownRequest& request = decoded.request;
-  controller.controlled_shutdown(request.broker_id, request.broker_epoch, [answered = std::move(call)](ShutdownAnswer answer) mutable {
+void handle(CallPtr call, Decoded<ControlledShutdownRequest> decoded, ControllerRunner& controller, HeartbeatResponder& heartbeats) {
+  const BrokerId id = decoded.request.broker_id;
+  const BrokerEpoch epoch = decoded.request.broker_epoch;
+  controller.controlled_shutdown(id, epoch, [&heartbeats, id, epoch, answered = std::move(call)](ShutdownAnswer answer) mutable {
+    // A broker that still leads replicated partitions must be reported at once if it fails.
+    if (answer.error == ErrorCode::NONE && answer.remaining.empty()) heartbeats.on_controlled_shutdown(id, epoch);
     ControlledShutdownResponse response;
     const bool elsewhere = answer.error == ErrorCode::NOT_CONTROLLER;
     response.error_code = elsewhere ? ErrorCode::STALE_CONTROLLER_EPOCH : answer.error;

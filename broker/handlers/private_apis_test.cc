@@ -32,7 +32,7 @@ class PrivateApisTest : public ::testing::Test {
   LogCapture log_;
   RunnerCluster cluster_;
   std::vector<BrokerId> busy_;
-  HeartbeatResponder responder_{[this](BrokerId id) { busy_.push_back(id); }};
+  HeartbeatResponder responder_{{[this](BrokerId id) { busy_.push_back(id); }, nullptr}};
   std::unique_ptr<BrokerForTest> broker_;
 };
 

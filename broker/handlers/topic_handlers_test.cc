@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/handlers/testing/broker_for_test.h"
+#include "broker/peers/heartbeat_responder.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/alter_partition.h"
 #include "protocol/messages/controlled_shutdown.h"
@@ -388,11 +389,16 @@ TEST_F(TopicHandlersTest, ProducerIds) {
 }
 
 TEST_F(TopicHandlersTest, WhatBrokersAskOfTheController) {
+  std::vector<std::pair<BrokerId, BrokerEpoch>> stopping;
+  HeartbeatResponder heartbeats({nullptr, [&](BrokerId id, BrokerEpoch epoch) { stopping.emplace_back(id, epoch); }});
+  for (const int32_t id : {1, 2}) brokers_[id]->services->provide(heartbeats);
   ControlledShutdownRequest leaving;
   leaving.broker_id = BrokerId(2);
   leaving.broker_epoch = BrokerEpoch(brokers_[2]->broker_epoch.load());
   EXPECT_EQ(brokers_[2]->ask<ControlledShutdownResponse>(handle_controlled_shutdown, leaving, 3)->response.error_code, ErrorCode::STALE_CONTROLLER_EPOCH);
+  EXPECT_TRUE(stopping.empty());
   EXPECT_EQ(brokers_[1]->ask<ControlledShutdownResponse>(handle_controlled_shutdown, leaving, 3)->response.error_code, ErrorCode::NONE);
+  EXPECT_EQ(stopping, (std::vector{std::pair(leaving.broker_id, leaving.broker_epoch)})) << "the controller's witness must expect the stop";
 
   AlterPartitionRequest alter;
   alter.broker_id = BrokerId(1);

@@ -20,11 +20,20 @@ class HeartbeatResponder {
  public:
   static constexpr Duration kWaitMax = Duration::seconds(60);
 
-  // `on_busy` gets the sender of each busy notice (see BusyNotices), on the loop of that request.
-  explicit HeartbeatResponder(std::function<void(BrokerId)> on_busy)
-      : on_busy_(std::move(on_busy)) {}
+  // These receive what other brokers' requests reveal about their senders, on any thread.
+  struct Listeners {
+    std::function<void(BrokerId)> on_busy;  // see BusyNotices
+    std::function<void(BrokerId, BrokerEpoch)> on_controlled_shutdown;
+  };
 
-  void on_busy_notice(BrokerId sender) const { on_busy_(sender); }
+  explicit HeartbeatResponder(Listeners listeners) : listeners_(std::move(listeners)) {}
+
+  void on_busy_notice(BrokerId sender) const { listeners_.on_busy(sender); }
+  // This broker, as the controller, has completed the controlled shutdown of another. That
+  // work can keep it from sending a heartbeat in time to receive the announcement of the stop.
+  void on_controlled_shutdown(BrokerId id, BrokerEpoch epoch) const {
+    listeners_.on_controlled_shutdown(id, epoch);
+  }
   // On the call's loop.
   void respond_after(Duration wait, CallPtr call) EXCLUDES(mutex_);
   // Any thread. Responds at once with is_stopping, so that the witnesses do not report the shutdown
@@ -34,7 +43,7 @@ class HeartbeatResponder {
  private:
   void respond(uint64_t number) EXCLUDES(mutex_);
 
-  const std::function<void(BrokerId)> on_busy_;
+  const Listeners listeners_;
   Mutex mutex_;
   std::map<uint64_t, CallPtr> waiting_ GUARDED_BY(mutex_);
   uint64_t last_number_ GUARDED_BY(mutex_) = 0;

@@ -45,6 +45,8 @@ void Detector::on_stopping(BrokerId id, MonoTime now) {
   contact.loss.reset();
 }
 
+void Detector::on_controlled_shutdown(BrokerId id) { contacts_.at(id).has_shut_down = true; }
+
 void Detector::on_busy(BrokerId id, MonoTime now) {
   const auto found = contacts_.find(id);
   if (found == contacts_.end()) return;
@@ -62,6 +64,7 @@ void Detector::on_failure(BrokerId id, bool is_refused, MonoTime now) {
   contact.refusals = is_refused ? std::min(contact.refusals + 1, kRefusalsNeeded) : 0;
   // A port that has never responded may not be open yet, so its refusals count only as silence.
   if (contact.loss || contact.is_stopping || !contact.last_response) return;
+  if (is_refused && contact.has_shut_down) return on_stopping(id, now);
   if (contact.refusals >= kRefusalsNeeded)
     contact.loss = Loss{{id, contact.epoch}, Evidence::refused, now - since};
 }

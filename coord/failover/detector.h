@@ -45,6 +45,9 @@ class Detector {
   // still registered after kStopSilences times the silence, as when a disk blocks its shutdown. It
   // must be reported then, because it may still be the controller.
   void on_stopping(BrokerId id, MonoTime now);
+  // The subject has completed a controlled shutdown, so a refused connection now counts as the
+  // announcement of its stop. This is no sign of life: it may have frozen since its request.
+  void on_controlled_shutdown(BrokerId id);
   // The subject has sent a busy notice: its responses are late because it is saturated. A failover
   // would only saturate the next broker, so the notice counts as a sign of life, for up to
   // kBusySilences times the silence after the subject's last response.
@@ -71,6 +74,7 @@ class Detector {
     int refusals = 0;   // in a row
     int responses = 0;  // in a row
     bool is_stopping = false;
+    bool has_shut_down = false;  // see on_controlled_shutdown()
     std::optional<Loss> loss{};
   };
 

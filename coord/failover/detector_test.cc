@@ -133,6 +133,29 @@ TEST_F(DetectorTest, ABrokerThatStopsOnPurposeIsLostOnlyIfThatTakesLong) {
   EXPECT_EQ(lost(), (std::set{2, 3}));
 }
 
+TEST_F(DetectorTest, ARefusalAfterAControlledShutdownAnnouncesTheStop) {
+  detector_.on_controlled_shutdown(BrokerId(2));
+  run_for(10'000);
+  silent_ = {2};
+  refuse(2);
+  run_for(1000);
+  refuse(2);
+  run_for(6499);
+  EXPECT_TRUE(lost().empty());
+  run_for(1);
+  EXPECT_EQ(lost(), std::set{2});
+}
+
+TEST_F(DetectorTest, ABrokerThatFreezesInItsControlledShutdownIsLostAsSoonAsAnyOther) {
+  detector_.on_controlled_shutdown(BrokerId(2));
+  silent_ = {2};
+  run_for(1750);
+  EXPECT_EQ(lost(), std::set{2});
+  detector_.on_controlled_shutdown(BrokerId(2));
+  refuse(2);
+  EXPECT_EQ(lost(), std::set{2});
+}
+
 TEST_F(DetectorTest, ABusyBrokerIsLostOnlyAfterTenTimesTheSilence) {
   silent_ = {2};
   const auto stay_busy = [this](int seconds) {
