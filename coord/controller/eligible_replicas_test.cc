@@ -198,6 +198,18 @@ TEST_F(EligibleReplicasTest, ARestoredZookeeperEndsTheEligibility) {
   EXPECT_EQ(leader(), -1);
 }
 
+// ZooKeeper was restored, and a crash had preceded the checkpoint of the epoch.
+TEST_F(EligibleReplicasTest, TheEpochAfterAnOutageIsAboveThatOfEveryPlausibleRecord) {
+  fail({3, 2, 1});
+  set_log(2, 100).last_epoch = LeaderEpoch(500);
+  set_log(3, 100).last_epoch = LeaderEpoch(INT32_MAX);
+  start(2);
+  start(3);
+  start(1, 90);
+  ASSERT_GT(leader(), 0);
+  EXPECT_EQ(states.at(tp_).leader_epoch.value, 501 + kEpochsSkippedAfterOutage);
+}
+
 TEST_F(EligibleReplicasTest, AReassignmentEndsTheEligibilityOfRemovedReplicas) {
   fail({3, 2});
   handle(ReassignmentsRequested{{{tp_, Replicas{BrokerId(1)}}}});

@@ -5,6 +5,22 @@
 #include "protocol/base/guard.h"
 
 namespace quokka {
+namespace {
+
+// A damaged number must not use up the leader epochs of the partition.
+constexpr LeaderEpoch kPlausibleEpochMax{INT32_MAX / 2};
+
+// A crash can precede the checkpoint of a leader epoch, and then only the records show that a
+// restored ZooKeeper has forgotten it. Their CRC does not cover the epoch, so it is too uncertain
+// to prove a restore, and only raises the next epoch.
+LeaderAndIsr above_all_records(LeaderAndIsr elected, const ReplicaLogs& logs) {
+  for (const auto& [id, log] : logs)
+    if (log.last_epoch <= kPlausibleEpochMax)
+      elected.leader_epoch = std::max(elected.leader_epoch, log.last_epoch.next());
+  return elected;
+}
+
+}  // namespace
 
 const LogInquiry* LogInquiries::find(const TopicPartition& tp) const {
   const auto found = inquiries_.find(tp);
@@ -39,14 +55,12 @@ bool LogInquiries::can_compare(const TopicPartition& tp) const {
 
 ErrorCode LogInquiries::check_epoch_request(BrokerId leader, const TopicPartition& tp,
                                             const AlterIsr& asked) const {
-  // A damaged number must not use up the leader epochs of the partition.
-  constexpr LeaderEpoch kRequestedEpochMax{INT32_MAX / 2};
   const PartitionPicture& partition = *picture_.partition(tp);
   const LeaderAndIsr& state = *partition.state;
   if (leader != state.leader || asked.leader_epoch != state.leader_epoch ||
       picture_.is_deleting(tp.topic))
     return ErrorCode::NOT_LEADER_OR_FOLLOWER;
-  if (asked.leader_epoch_above > kRequestedEpochMax) return ErrorCode::INVALID_REQUEST;
+  if (asked.leader_epoch_above > kPlausibleEpochMax) return ErrorCode::INVALID_REQUEST;
   const auto has_reported = [&](BrokerId id) {
     return reporters_.contains(id) && picture_.is_present(id, tp);
   };
@@ -190,7 +204,7 @@ std::optional<LeaderAndIsr> LogInquiries::decide(const TopicPartition& tp, bool 
                            ? elect_by_logs(state, partition.assignment.replicas,
                                            picture_.online(tp, partition), find(tp)->logs)
                            : compare(tp).elect())
-      return elected;
+      return above_all_records(*std::move(elected), find(tp)->logs);
   if (state.leader.value < 0) return std::nullopt;
   LeaderAndIsr none = state;
   none.leader = kNoLeader;
