@@ -102,6 +102,7 @@ class DamageSurvey {
       : view_(view),
         accused_(accused),
         silent_(brokers_with("broker-silent", view, problems)),
+        with_failed_disk_(brokers_with("disk-failed", view, problems)),
         may_be_cut_(problems.size() >= kReportedProblemsMax) {
     for (const Problem& each : problems) {
       if (!is_part_of_incident(each)) continue;
@@ -113,8 +114,7 @@ class DamageSurvey {
     for (const BrokerId id : silent_) damages_[RootCause::broker_silent].brokers.insert(id);
     for (const auto& [id, suspect] : accused.suspects)
       if (view.is_live(id)) damages_[root_cause_of(suspect)].brokers.insert(id);
-    for (const BrokerId id : brokers_with("disk-failed", view, problems))
-      damages_[RootCause::disk_failed].brokers.insert(id);
+    for (const BrokerId id : with_failed_disk_) damages_[RootCause::disk_failed].brokers.insert(id);
     view.for_each_topic([&](const TopicView& topic) {
       const int32_t required = min_insync_replicas(topic.name);
       for (const PartitionView& each : topic.partitions) add(topic, each, required);
@@ -138,6 +138,19 @@ class DamageSurvey {
     return found;
   }
 
+  // The controller also lists the replicas of a broker in its controlled shutdown as offline. A
+  // broker that sends heartbeats runs Quokka, and would have reported a failed disk itself.
+  void exclude_stopping_brokers(PartitionHarm& found) const {
+    const auto is_stopping = [this](BrokerId id) {
+      const BrokerView* broker = view_.broker(id);
+      return broker != nullptr && broker->has_heartbeats && !with_failed_disk_.contains(id);
+    };
+    if (std::ranges::all_of(found.brokers, is_stopping))
+      found.cause = RootCause::replica_behind;
+    else
+      std::erase_if(found.brokers, is_stopping);
+  }
+
   void add(const TopicView& topic, const PartitionView& partition, int32_t min_insync_replicas) {
     // A broker is named even if another fault is blamed for all of its partitions.
     for (const BrokerId id : partition.replicas)
@@ -145,6 +158,7 @@ class DamageSurvey {
     std::optional<PartitionHarm> found =
         harm_of(view_, partition, min_insync_replicas, silent_replicas(topic, partition));
     if (!found) return;
+    if (found->cause == RootCause::disk_failed) exclude_stopping_brokers(*found);
     const auto report = reported_.find(TopicPartition{topic.name, partition.index}.str());
     const Problem* problem = report == reported_.end() ? nullptr : report->second;
     // A leader reports a partition that is being reassigned with the severity `notice`. A long list
@@ -174,6 +188,7 @@ class DamageSurvey {
   const ClusterView& view_;
   const AccusedBrokers& accused_;
   std::set<BrokerId> silent_;
+  const std::set<BrokerId> with_failed_disk_;
   const bool may_be_cut_;
   std::map<std::string_view, const Problem*> reported_;  // by subject
   bool has_reassignments_ = false;
@@ -259,7 +274,9 @@ void describe_incident(RootCause cause, const Damage& damage, const ClusterView&
       return;
     case RootCause::replica_behind:
       incident.kind = "replicas-behind";
-      incident.title = brokers_title(brokers, "is out of sync", "are out of sync");
+      incident.title = damage.topics.contains(Harm::offline)
+                           ? brokers_title(brokers, "has offline replicas", "have offline replicas")
+                           : brokers_title(brokers, "is out of sync", "are out of sync");
       break;
     case RootCause::reassignment:
       incident.kind = "reassignment";

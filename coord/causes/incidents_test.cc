@@ -35,6 +35,7 @@ class IncidentsTest : public ::testing::Test {
     ClusterUpdate update;
     update.controller = BrokerId(1);
     for (const BrokerId id : brokers(live_)) update.brokers.push_back({id, {}, {}});
+    for (BrokerView& broker : update.brokers) broker.has_heartbeats = have_heartbeats_;
     for (const auto& [topic, partitions] : topics_)
       update.topics.push_back({topic, {}, partitions});
     ViewChanges changes;
@@ -63,6 +64,7 @@ class IncidentsTest : public ::testing::Test {
   std::map<std::string, std::vector<PartitionView>> topics_;
   Problems problems_;
   AccusedBrokers accused_;
+  bool have_heartbeats_ = false;
 };
 
 TEST_F(IncidentsTest, AHealthyClusterHasNone) {
@@ -140,6 +142,18 @@ TEST_F(IncidentsTest, ABrokerIdIsNotMistakenForALongerOne) {
   live_ = {1, 12};
   report_silence(12);
   EXPECT_EQ(outline(), "warning: Broker 12 does not respond\n");
+}
+
+TEST_F(IncidentsTest, TheOfflineReplicasOfAStoppingBrokerAreNoFailedDisk) {
+  add("clicks", 1, {1}, {1, 2, 3}).offline_replicas = brokers({2, 3});
+  EXPECT_EQ(outline(), "error: Brokers 2 and 3 have failed disks; under-replicated: clicks 1/1\n")
+      << "Kafka brokers do not report their disks";
+  have_heartbeats_ = true;
+  EXPECT_EQ(outline(), "");
+  problems_.push_back(explain(LogDirectoryFacts{BrokerId(2), "/data/b", true}).value());
+  EXPECT_EQ(outline(), "error: Broker 2 has a failed disk; under-replicated: clicks 1/1\n");
+  add("single", -1, {3}, {3}).offline_replicas = brokers({3});
+  EXPECT_THAT(outline(), ::testing::HasSubstr("Broker 3 has offline replicas; offline: single"));
 }
 
 TEST_F(IncidentsTest, AFailedDiskIsNamedWithItsDirectory) {

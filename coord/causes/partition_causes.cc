@@ -21,6 +21,11 @@ struct Explanation {
   std::string cause, advice;
 };
 
+std::string disk_advice(const std::vector<BrokerId>& brokers) {
+  return "If the log of " + brokers_text(brokers) +
+         " reports a disk error, repair or replace the disk, then restart.";
+}
+
 Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool is_reassigning) {
   const std::string who = "broker " + std::to_string(replica.broker.value),
                     whom = "broker " + std::to_string(leader.value);
@@ -35,9 +40,11 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
   if (replica.has_full_disk)
     return {"The disk with the replica on " + who + " is full, so replication to it is paused.",
             "Free space on " + who + ". The replica then catches up without a restart."};
+  // The controller also lists the replicas of a broker in its controlled shutdown as offline.
   if (replica.has_failed_disk)
-    return {"The log directory with the replica on " + who + " has failed.",
-            "Replace the disk of " + who + ", then restart that broker."};
+    return {"The log directory with the replica on " + who +
+                " has failed, unless a controlled shutdown is in progress there.",
+            disk_advice({replica.broker})};
   if (!replica.silence)
     return {capitalized(who) + " is registered but not in sync. The leader, " + whom +
                 ", has not reported the cause.",
@@ -165,10 +172,9 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
     problem.advice = "Start " + brokers_text(gone) + ".";
   }
   if (!failed.empty()) {
-    problem.cause +=
-        " The log directory with the in-sync replica has failed on " + brokers_text(failed) + ".";
-    problem.advice += (problem.advice.empty() ? "" : " ") +
-                      ("Repair the disk of " + brokers_text(failed) + ", then restart.");
+    problem.cause += " The log directory with the in-sync replica has failed on " +
+                     brokers_text(failed) + ", unless a controlled shutdown is in progress there.";
+    problem.advice += (problem.advice.empty() ? "" : " ") + disk_advice(failed);
   }
   if (!full.empty()) {
     problem.cause += " The disk of " + brokers_text(full) + " has no room to create its log.";
@@ -223,11 +229,11 @@ Problem explain(const PendingDeletion& facts) {
     problem.advice = start_or_decommission(facts.unregistered);
   }
   if (!registered.empty()) {
-    problem.cause += (problem.cause.empty() ? "" : " ") +
-                     ("The log directory with a replica of the topic has failed on " +
-                      brokers_text(registered) + ".");
-    problem.advice += (problem.advice.empty() ? "" : " ") +
-                      ("Repair the disk of " + brokers_text(registered) + ", then restart.");
+    problem.cause +=
+        (problem.cause.empty() ? "" : " ") +
+        ("The log directory with a replica of the topic has failed on " + brokers_text(registered) +
+         ", unless a controlled shutdown is in progress there.");
+    problem.advice += (problem.advice.empty() ? "" : " ") + disk_advice(registered);
   }
   if (problem.cause.empty()) {
     problem.severity = Severity::notice;
