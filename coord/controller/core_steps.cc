@@ -203,6 +203,10 @@ void ControllerCore::propose(Effects& effects, Proposal proposal) {
   if (guard_on("H21 k") && ends_outage &&
       proposal.state.leader_epoch.value < INT32_MAX - kEpochsSkippedAfterOutage)
     proposal.state.leader_epoch.value += kEpochsSkippedAfterOutage;
+  // If an outage followed the backup too, the same jump would reach the same epoch again after a
+  // restore. So quokka recover-metadata raises the controller epoch, which is the lower bound here.
+  if (ends_outage && epoch_.value <= INT32_MAX / 2)
+    proposal.state.leader_epoch = std::max(proposal.state.leader_epoch, LeaderEpoch(epoch_.value));
   proposal.state.controller_epoch = epoch_;
   effects.state_writes.push_back(
       {proposal.tp, proposal.state, picture_.topic(proposal.tp.topic)->created});

@@ -59,7 +59,7 @@ Replicas difference(const Replicas& replicas, const Replicas& removed);
 std::string str(const Replicas& replicas);
 
 // A replica that was away may know leaderships that ZooKeeper has forgotten, if it was restored from a backup. After an outage of all in-sync
-// replicas the leader epoch rises by so much more that it does not fall on one of theirs: two leaders in one epoch could write different records that
+// replicas the leader epoch rises by so much more that it rarely falls on one of theirs: two leaders in one epoch could write different records that
 // no comparison of epochs finds.
 inline constexpr int32_t kEpochsSkippedAfterOutage = 100;
 

@@ -210,6 +210,14 @@ TEST_F(EligibleReplicasTest, TheEpochAfterAnOutageIsAboveThatOfEveryPlausibleRec
   EXPECT_EQ(states.at(tp_).leader_epoch.value, 501 + kEpochsSkippedAfterOutage);
 }
 
+TEST_F(EligibleReplicasTest, TheEpochAfterAnOutageIsAtLeastThatOfTheController) {
+  fail({3, 2, 1});
+  elect(ControllerEpoch(50'000'000));
+  for (const int32_t id : {1, 2, 3}) start(id, 0);
+  ASSERT_GT(leader(), 0);
+  EXPECT_EQ(states.at(tp_).leader_epoch, LeaderEpoch(50'000'000));
+}
+
 TEST_F(EligibleReplicasTest, AReassignmentEndsTheEligibilityOfRemovedReplicas) {
   fail({3, 2});
   handle(ReassignmentsRequested{{{tp_, Replicas{BrokerId(1)}}}});

@@ -12,6 +12,8 @@
 namespace quokka {
 namespace {
 
+constexpr int64_t kYear2020Ms = 1'577'836'800'000;
+
 // The former configs are unknown, or may be outdated, so these delete no records.
 znodes::ConfigMap configs_of_recovered(const std::string& topic,
                                        const std::optional<RemoteTopic>& tiered) {
@@ -42,6 +44,7 @@ znodes::ConfigMap configs_of_recovered(const std::string& topic,
 Status MetadataRecovery::run(const LocalLogs& logs, WallTime now) {
   if (Status status = recover_cluster_id(logs.cluster_id); !status) return status;
   if (Status status = skip_lost_producer_ids(now); !status) return status;
+  if (Status status = skip_lost_epochs(now); !status) return status;
   std::vector<std::string> conflicts;
   for (const auto& [topic, partitions] : logs.topics) {
     const Result<bool> is_recovered = recover_topic(logs.broker, topic, partitions);
@@ -82,7 +85,7 @@ Status MetadataRecovery::recover_cluster_id(const std::string& cluster_id) {
 // such an id could be dropped as duplicates. The gap is one block for each second since 2020, so it
 // also covers the ids that were given out after an earlier restore of the same backup.
 Status MetadataRecovery::skip_lost_producer_ids(WallTime now) {
-  constexpr int64_t kYear2020Ms = 1'577'836'800'000, kGapMin = int64_t{1} << 32;
+  constexpr int64_t kGapMin = int64_t{1} << 32;
   const auto znode = zookeeper_.read(std::string(znodes::kProducerIdBlock));
   if (!znode) return znode.error();
   const auto next = znodes::next_producer_id_block(znode->content.value_or(""), BrokerId(0));
@@ -94,6 +97,23 @@ Status MetadataRecovery::skip_lost_producer_ids(WallTime now) {
   const int64_t last = next->first + gap;
   out_ << "Skip the producer ids up to " << last << ".\n";
   return write(*znode, znodes::encode(znodes::ProducerIdBlock{BrokerId(0), last, last}));
+}
+
+// ZooKeeper has also forgotten the last leader epochs, and a replica that returns late may be the
+// only one that knows them. An election that ends an outage gets at least the controller epoch.
+// That is taken from the clock, so that a second restore of the same backup gets another one.
+Status MetadataRecovery::skip_lost_epochs(WallTime now) {
+  constexpr int64_t kMsPerEpoch = 4000, kEpochMax = INT32_MAX / 4;
+  const auto znode = zookeeper_.read(std::string(znodes::kControllerEpoch));
+  if (!znode) return znode.error();
+  // Brokers would take a controller epoch in an empty ZooKeeper for the trace of an old Kafka.
+  if (znode->content.value_or("").empty()) return {};
+  const ControllerEpoch epoch(static_cast<int32_t>(
+      std::clamp<int64_t>((now.ms - kYear2020Ms) / kMsPerEpoch, 0, kEpochMax)));
+  const Result<ControllerEpoch> stored = znodes::parse_controller_epoch(*znode->content);
+  if (stored && *stored >= epoch) return {};
+  out_ << "Skip the controller epochs and leader epochs up to " << epoch.value << ".\n";
+  return write(*znode, znodes::encode_controller_epoch(epoch));
 }
 
 Result<bool> MetadataRecovery::recover_topic(BrokerId broker, const LocalLogs::Topic& topic,

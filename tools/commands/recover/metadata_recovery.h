@@ -35,6 +35,7 @@ class MetadataRecovery {
  private:
   Status recover_cluster_id(const std::string& cluster_id);
   Status skip_lost_producer_ids(WallTime now);
+  Status skip_lost_epochs(WallTime now);
   // Returns false if ZooKeeper has another topic of this name.
   Result<bool> recover_topic(BrokerId broker, const LocalLogs::Topic& topic,
                              const std::set<PartitionIndex>& partitions);

@@ -73,6 +73,20 @@ TEST_F(MetadataRecoveryTest, AReplicaThatMovedSinceTheBackupIsAddedButNotAsInSyn
   EXPECT_EQ(configs().at("retention.ms"), "5");
 }
 
+TEST_F(MetadataRecoveryTest, TheControllerEpochOfABackupIsRaisedAndNeverLowered) {
+  const std::string path(znodes::kControllerEpoch);
+  ASSERT_TRUE(recover(1));
+  EXPECT_FALSE(zookeeper_.has(path));
+  zookeeper_.put(path, "3");
+  ASSERT_TRUE(recover(1, kOrdersId, false));
+  EXPECT_EQ(zookeeper_.data(path), "3");
+  ASSERT_TRUE(recover(1));
+  EXPECT_EQ(zookeeper_.data(path), "30540800");
+  zookeeper_.put(path, "40000000");
+  ASSERT_TRUE(recover(1));
+  EXPECT_EQ(zookeeper_.data(path), "40000000");
+}
+
 TEST_F(MetadataRecoveryTest, ATieredTopicStaysTieredOrIsNotCreated) {
   tiered_ = Error{ErrorCode::NETWORK_EXCEPTION, "the store is away"};
   EXPECT_FALSE(recover(1));
