@@ -275,7 +275,8 @@ Status LogLoader::keep_useful_snapshots() {
   return {};
 }
 
-// The segment is absent or empty. LocalLog would also empty it and delete its indexes, which takes four more calls of the file system.
+// Opens the first segment of a log without records. LocalLog::open_segment() truncates the file and deletes three index files. A new log's
+// directory has nothing to truncate or delete, so this function skips those system calls.
 Result<std::shared_ptr<File>> LogLoader::open_first_segment() {
   const auto listed = entries();
   if (!listed) return listed.error();

@@ -20,7 +20,7 @@ class HeartbeatResponder {
  public:
   static constexpr Duration kWaitMax = Duration::seconds(60);
 
-  // These receive what other brokers' requests reveal about their senders, on any thread.
+  // Callbacks that notify this broker's failure detector. Any thread may call them.
   struct Listeners {
     std::function<void(BrokerId)> on_busy;  // see BusyNotices
     std::function<void(BrokerId, BrokerEpoch)> on_controlled_shutdown;
@@ -29,8 +29,8 @@ class HeartbeatResponder {
   explicit HeartbeatResponder(Listeners listeners) : listeners_(std::move(listeners)) {}
 
   void on_busy_notice(BrokerId sender) const { listeners_.on_busy(sender); }
-  // This broker, as the controller, has completed the controlled shutdown of another. That
-  // work can keep it from sending a heartbeat in time to receive the announcement of the stop.
+  // The controller calls it after broker `id` has completed its controlled shutdown. A busy
+  // controller can miss the heartbeat response in which that broker announces its stop.
   void on_controlled_shutdown(BrokerId id, BrokerEpoch epoch) const {
     listeners_.on_controlled_shutdown(id, epoch);
   }

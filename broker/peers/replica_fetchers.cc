@@ -141,8 +141,8 @@ class ReplicaFetchers::Fetcher {
     look_at_all_at_ = {};
   }
 
-  // num.replica.fetchers may have changed since the partition was assigned. Only then are all partitions checked again, which would otherwise
-  // make the cost of each new topic grow with the number of partitions.
+  // If num.replica.fetchers has changed since the partition was assigned, pass_on_partitions() must check all partitions again. Checking them
+  // for every new partition would make topic creation quadratic.
   void on_partition_added(const TopicPartition& name) {
     if (settled_for_ > 0 && fetcher_of(name, settled_for_) != std::get<size_t>(key_)) settled_for_ = 0;
   }

@@ -138,8 +138,8 @@ class DamageSurvey {
     return found;
   }
 
-  // The controller also lists the replicas of a broker in its controlled shutdown as offline. A
-  // broker that sends heartbeats runs Quokka, and would have reported a failed disk itself.
+  // Replicas are listed as offline after a disk failure, but also during a controlled shutdown. A
+  // Quokka broker reports its own failed disks, so it is not blamed for one without such a report.
   void exclude_stopping_brokers(PartitionHarm& found) const {
     const auto is_stopping = [this](BrokerId id) {
       const BrokerView* broker = view_.broker(id);

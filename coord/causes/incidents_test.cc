@@ -144,7 +144,7 @@ TEST_F(IncidentsTest, ABrokerIdIsNotMistakenForALongerOne) {
   EXPECT_EQ(outline(), "warning: Broker 12 does not respond\n");
 }
 
-TEST_F(IncidentsTest, TheOfflineReplicasOfAStoppingBrokerAreNoFailedDisk) {
+TEST_F(IncidentsTest, AControlledShutdownIsNotReportedAsAFailedDisk) {
   add("clicks", 1, {1}, {1, 2, 3}).offline_replicas = brokers({2, 3});
   EXPECT_EQ(outline(), "error: Brokers 2 and 3 have failed disks; under-replicated: clicks 1/1\n")
       << "Kafka brokers do not report their disks";

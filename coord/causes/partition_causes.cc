@@ -40,7 +40,7 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
   if (replica.has_full_disk)
     return {"The disk with the replica on " + who + " is full, so replication to it is paused.",
             "Free space on " + who + ". The replica then catches up without a restart."};
-  // The controller also lists the replicas of a broker in its controlled shutdown as offline.
+  // Replicas are listed as offline after a disk failure, but also during a controlled shutdown.
   if (replica.has_failed_disk)
     return {"The log directory with the replica on " + who +
                 " has failed, unless a controlled shutdown is in progress there.",

@@ -203,8 +203,8 @@ void ControllerCore::propose(Effects& effects, Proposal proposal) {
   if (guard_on("H21 k") && ends_outage &&
       proposal.state.leader_epoch.value < INT32_MAX - kEpochsSkippedAfterOutage)
     proposal.state.leader_epoch.value += kEpochsSkippedAfterOutage;
-  // If an outage followed the backup too, the same jump would reach the same epoch again after a
-  // restore. So quokka recover-metadata raises the controller epoch, which is the lower bound here.
+  // After a ZooKeeper restore, the fixed jump above can repeat a leader epoch from before the
+  // restore. The controller epoch is therefore a lower bound, which quokka recover-metadata raises.
   if (ends_outage && epoch_.value <= INT32_MAX / 2)
     proposal.state.leader_epoch = std::max(proposal.state.leader_epoch, LeaderEpoch(epoch_.value));
   proposal.state.controller_epoch = epoch_;

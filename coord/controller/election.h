@@ -58,9 +58,9 @@ Replicas difference(const Replicas& replicas, const Replicas& removed);
 // "1,2,3"
 std::string str(const Replicas& replicas);
 
-// A replica that was away may know leaderships that ZooKeeper has forgotten, if it was restored from a backup. After an outage of all in-sync
-// replicas the leader epoch rises by so much more that it rarely falls on one of theirs: two leaders in one epoch could write different records that
-// no comparison of epochs finds.
+// The leader epoch jumps by this amount after an outage of all in-sync replicas. A ZooKeeper that was restored from a backup lacks recent epochs,
+// which an absent replica may have in its log. The jump makes it unlikely that one is reused. Two leaders in the same epoch could write different
+// records, and followers would not detect the divergence.
 inline constexpr int32_t kEpochsSkippedAfterOutage = 100;
 
 // Below, `online` are the replicas that may lead: their broker is live, not shutting down, and their log directory works. nullopt: nobody can be

@@ -198,7 +198,7 @@ TEST_F(EligibleReplicasTest, ARestoredZookeeperEndsTheEligibility) {
   EXPECT_EQ(leader(), -1);
 }
 
-// ZooKeeper was restored, and a crash had preceded the checkpoint of the epoch.
+// Broker 2 has records of a leader epoch that ZooKeeper and its own epoch checkpoint both lack.
 TEST_F(EligibleReplicasTest, TheEpochAfterAnOutageIsAboveThatOfEveryPlausibleRecord) {
   fail({3, 2, 1});
   set_log(2, 100).last_epoch = LeaderEpoch(500);
@@ -210,7 +210,7 @@ TEST_F(EligibleReplicasTest, TheEpochAfterAnOutageIsAboveThatOfEveryPlausibleRec
   EXPECT_EQ(states.at(tp_).leader_epoch.value, 501 + kEpochsSkippedAfterOutage);
 }
 
-TEST_F(EligibleReplicasTest, TheEpochAfterAnOutageIsAtLeastThatOfTheController) {
+TEST_F(EligibleReplicasTest, TheLeaderEpochAfterAnOutageIsAtLeastTheControllerEpoch) {
   fail({3, 2, 1});
   elect(ControllerEpoch(50'000'000));
   for (const int32_t id : {1, 2, 3}) start(id, 0);

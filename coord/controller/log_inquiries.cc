@@ -10,9 +10,9 @@ namespace {
 // A damaged number must not use up the leader epochs of the partition.
 constexpr LeaderEpoch kPlausibleEpochMax{INT32_MAX / 2};
 
-// A crash can precede the checkpoint of a leader epoch, and then only the records show that a
-// restored ZooKeeper has forgotten it. Their CRC does not cover the epoch, so it is too uncertain
-// to prove a restore, and only raises the next epoch.
+// Raises the new leader epoch above that of each replica's last batch, which a restored ZooKeeper
+// and the replica's epoch checkpoint may both lack. A batch's CRC does not cover its epoch, so a
+// higher one may be corrupt and does not count as proof of a restore.
 LeaderAndIsr above_all_records(LeaderAndIsr elected, const ReplicaLogs& logs) {
   for (const auto& [id, log] : logs)
     if (log.last_epoch <= kPlausibleEpochMax)

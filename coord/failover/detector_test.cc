@@ -146,7 +146,7 @@ TEST_F(DetectorTest, ARefusalAfterAControlledShutdownAnnouncesTheStop) {
   EXPECT_EQ(lost(), std::set{2});
 }
 
-TEST_F(DetectorTest, ABrokerThatFreezesInItsControlledShutdownIsLostAsSoonAsAnyOther) {
+TEST_F(DetectorTest, AFreezeDuringAControlledShutdownIsDetectedAfterTheUsualSilence) {
   detector_.on_controlled_shutdown(BrokerId(2));
   silent_ = {2};
   run_for(1750);

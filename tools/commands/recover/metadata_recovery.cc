@@ -99,9 +99,9 @@ Status MetadataRecovery::skip_lost_producer_ids(WallTime now) {
   return write(*znode, znodes::encode(znodes::ProducerIdBlock{BrokerId(0), last, last}));
 }
 
-// ZooKeeper has also forgotten the last leader epochs, and a replica that returns late may be the
-// only one that knows them. An election that ends an outage gets at least the controller epoch.
-// That is taken from the clock, so that a second restore of the same backup gets another one.
+// Raises /controller_epoch, so that elections do not reuse a leader epoch that the backup lacks.
+// After an outage, the controller uses its own epoch as the lower bound of the leader epoch. The
+// new value comes from the clock, so a second restore of the same backup gets a higher one.
 Status MetadataRecovery::skip_lost_epochs(WallTime now) {
   constexpr int64_t kMsPerEpoch = 4000, kEpochMax = INT32_MAX / 4;
   const auto znode = zookeeper_.read(std::string(znodes::kControllerEpoch));
