@@ -28,6 +28,7 @@
 #include "broker/net/server.h"
 #include "broker/node/node.h"
 #include "broker/runtime/remote_threads.h"
+#include "broker/runtime/source_streams.h"
 #include "broker/security/current_security.h"
 #include "broker/start_summary.h"
 #include "broker/subsystem/node_context.h"
@@ -165,6 +166,7 @@ struct Broker::Parts final : public CallSource {
   TcpStreams coordination_streams{coordination.io_context(), coordination, NameLookups::shared(), -1, security.peers().tls};
   std::unique_ptr<TcpStreams> control_plane_streams;
   std::vector<std::unique_ptr<SaslStreams>> sasl_streams;
+  SourceStreamOpener source_streams;
   Node node;
 
   std::unique_ptr<Server> server;
@@ -246,6 +248,7 @@ NodePorts Broker::Parts::node_ports() {
     made.control_plane = &with_login(*control_plane_streams, coordination, peers);
   }
   made.control_pool = &control_thread;
+  made.open_source_streams = [this](Loop& loop, const Properties& client) { return source_streams.open(dynamic_cast<EventLoop&>(loop), client); };
   if (remote && *remote) made.remote.emplace((*remote)->ports());
   return made;
 }

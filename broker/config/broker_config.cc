@@ -306,6 +306,7 @@ ConfigDraft draft_broker_config(ConfigSources given, std::set<std::string> rejec
   config.inter_broker_protocol_version = *full_protocol_version(effective.at("inter.broker.protocol.version"));
   for (std::string_view directory : between_commas(effective.at("log.dirs"))) config.log_dirs.push_back(absolute_path(directory));
   for (std::string_view topic : between_commas(effective.at("quokka.balance.exclude.topics"))) config.quokka_balance_exclude_topics.emplace_back(topic);
+  for (std::string_view place : between_commas(effective.at("quokka.link.allowed.credentials"))) config.quokka_link_allowed_credentials.emplace_back(place);
   for (std::string_view host : between_commas(effective.at("quokka.admin.allowed.hosts"))) config.quokka_admin_allowed_hosts.emplace_back(host);
   config.quokka_admin_port_given = sources.fixed.contains("quokka.admin.port");
   for (const auto& [name, value] : effective)

@@ -223,6 +223,7 @@ struct BrokerConfig {
   std::string quokka_health_host;
   int32_t quokka_health_port = -1;  // -1: none
   bool quokka_internal_replication_factor_adaptive = false;
+  std::vector<std::string> quokka_link_allowed_credentials;
   int32_t quokka_failover_silence_ms = -1;  // -1: off
   int64_t quokka_balance_broker_failure_timeout_ms = 0;
   int32_t quokka_balance_check_interval_ms = 0;

@@ -5,7 +5,7 @@
 // NO_REASSIGNMENT_IN_PROGRESS, UNKNOWN_TOPIC_OR_PARTITION. Version 1 can forbid a change of the
 // replication factor, which is then INVALID_REPLICATION_FACTOR (KIP-860).
 //
-// Not in Kafka: a request with tagged field 31 is a command to the balancer, and names no partitions.
+// Not in Kafka: a request with tagged field 31 is a command to the balancer, and one with field 30 is a command for a link. Neither names partitions.
 #include <deque>
 #include <map>
 #include <optional>
@@ -18,6 +18,7 @@
 #include "broker/topics/partition_outcomes.h"
 #include "coord/balance/balance_json.h"
 #include "coord/balance/balancer.h"
+#include "coord/link/cluster_links.h"
 #include "coord/controller/runner.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/alter_partition_reassignments.h"
@@ -99,8 +100,25 @@ void run_balancer(CallPtr call, const AlterPartitionReassignmentsRequest& reques
   });
 }
 
+void run_link_command(CallPtr call, const AlterPartitionReassignmentsRequest& request, ClusterLinks& links) {
+  if (!request.topics.empty()) return answer(std::move(call), invalid_request("A command for a link must not name partitions."), {});
+  const Requester requester = requester_of(*call);
+  std::string command(text_of(request.link_command));
+  Loop& loop = call->loop();
+  links.run(std::move(command), requester, [&loop, call = std::move(call)](Result<std::string> report) mutable {
+    loop.post([call = std::move(call), report = std::move(report)]() mutable {
+      if (!report) return answer(std::move(call), report.error(), {});
+      AlterPartitionReassignmentsResponse response;
+      response.error_message = std::nullopt;
+      response.link_report = bytes_of(*report);
+      reply(std::move(call), response);
+    });
+  });
+}
+
 void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ViewHolder& view, ControllerRunner& controller,
-            Balancer& balancer) {
+            Balancer& balancer, ClusterLinks& links) {
+  if (!decoded.request.link_command.empty()) return run_link_command(std::move(call), decoded.request, links);
   if (!decoded.request.balance_command.empty()) return run_balancer(std::move(call), decoded.request, balancer);
   using Asked = AlterPartitionReassignmentsRequest::ReassignableTopic;
   NamedMemory memory;

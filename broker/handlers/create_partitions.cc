@@ -17,6 +17,7 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/quota/mutation_quota.h"
+#include "broker/replica/replica_table.h"
 #include "broker/request/gathering.h"
 #include "broker/security/audited_changes.h"
 #include "broker/topics/topic_creation.h"
@@ -42,6 +43,7 @@ struct Parts {
   Loop& coordination;
   ZookeeperSession& session;
   ReplicaPlacer& placer;
+  const MirroredTopics& mirrors;
   const Access access;
   const Requester requester;
 };
@@ -136,6 +138,7 @@ class Growth {
     Result<znodes::ReplicaLists> added = plan_more_partitions(wanted.name, stored, wanted.count, assignments, *self->parts_.view.get(), self->parts_.placer);
     if (!added) return settle(added.error());
     if (const auto refusal = why_not_to_grow(wanted.name)) return settle(*refusal);
+    if (const Status writable = self->parts_.mirrors.check_writable(std::string(wanted.name), stored.id); !writable) return settle(writable.error());
     if (self->decoded_.request.validate_only) return settle({ErrorCode::NONE, ""});
     if (!self->quota_.admit(added->size(), self->parts_.coordination.now())) return settle({ErrorCode::THROTTLING_QUOTA_EXCEEDED, ""});
     const std::string change = fmt::format("Partition count of topic {} changed from {} to {}", wanted.name, stored.partitions.size(), wanted.count);
@@ -187,8 +190,8 @@ void answer_not_controller(CallPtr call, const CreatePartitionsRequest& request)
 }
 
 void handle(CallPtr call, Decoded<CreatePartitionsRequest> decoded, ViewHolder& view, ControllerRunner& controller, Loop& coordination,
-            ZookeeperSession& session, TopicCreator& topic_creator, ClientQuotas& quotas, const Access& access) {
-  const Parts parts{view, controller, coordination, session, topic_creator.placer(), access, requester_of(*call)};
+            ZookeeperSession& session, TopicCreator& topic_creator, ClientQuotas& quotas, ReplicaTable& replicas, const Access& access) {
+  const Parts parts{view, controller, coordination, session, topic_creator.placer(), replicas.mirrors(), access, requester_of(*call)};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto growth = std::make_shared<Growth>(parts, quota, std::move(call), std::move(decoded));

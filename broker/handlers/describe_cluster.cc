@@ -6,7 +6,8 @@
 //
 // Not in Kafka: the answer lists the problems of the cluster and their causes if the request has tagged field 31 and the client has Describe or
 // ClusterAction on the cluster. With the same permission, tagged field 26 gets the samples for the dashboard's charts instead of the brokers,
-// and tagged field 32 gets the balancer's report from the controller.
+// tagged field 25 gets the balancer's report from the controller, and tagged field 24 the status of links. The controller's orders for a link, in
+// tagged field 23, need ClusterAction.
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "coord/balance/balance_json.h"
 #include "coord/balance/balancer.h"
 #include "coord/causes/problem_messages.h"
+#include "coord/link/cluster_links.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/messages/describe_cluster.h"
 
@@ -86,7 +88,7 @@ void answer(CallPtr call, const DescribeClusterRequest& request, const Parts& pa
   reply(std::move(call), response);
 }
 
-void refuse_balance(CallPtr call, const Error& error) {
+void refuse_report(CallPtr call, const Error& error) {
   DescribeClusterResponse response;
   response.error_code = error.code;
   response.error_message = error.message;
@@ -95,13 +97,13 @@ void refuse_balance(CallPtr call, const Error& error) {
 
 void report_balance(CallPtr call, BalanceQuery query, const Access& access, Balancer& balancer) {
   if (!may_ask_why(access))
-    return refuse_balance(std::move(call), {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "The balancer's status needs Describe on the cluster."});
+    return refuse_report(std::move(call), {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "The balancer's status needs Describe on the cluster."});
   if (query != BalanceQuery::status && query != BalanceQuery::proposal)
-    return refuse_balance(std::move(call), invalid_request("The controller does not know this query of the balancer."));
+    return refuse_report(std::move(call), invalid_request("The controller does not know this query of the balancer."));
   Loop& loop = call->loop();
   balancer.report(query, [&loop, call = std::move(call)](Result<BalanceReport> report) mutable {
     loop.post([call = std::move(call), report = std::move(report)]() mutable {
-      if (!report) return refuse_balance(std::move(call), report.error());
+      if (!report) return refuse_report(std::move(call), report.error());
       const std::string json = json_of(*report);
       DescribeClusterResponse response;
       response.balance_report = bytes_of(json);
@@ -110,10 +112,31 @@ void report_balance(CallPtr call, BalanceQuery query, const Access& access, Bala
   });
 }
 
+void serve_links(CallPtr call, const DescribeClusterRequest& request, const Access& access, ClusterLinks& links) {
+  const bool has_orders = !request.link_orders.empty();
+  if (has_orders && !access.allows_special(Operation::cluster_action, ResourceType::cluster, kClusterResource))
+    return refuse_report(std::move(call), {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Only a broker may give orders for a link."});
+  if (!may_ask_why(access))
+    return refuse_report(std::move(call), {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "The status of links needs Describe on the cluster."});
+  std::string document(text_of(has_orders ? request.link_orders : request.link_query));
+  Loop& loop = call->loop();
+  auto respond = [&loop, call = std::move(call)](Result<std::string> report) mutable {
+    loop.post([call = std::move(call), report = std::move(report)]() mutable {
+      if (!report) return refuse_report(std::move(call), report.error());
+      DescribeClusterResponse response;
+      response.link_report = bytes_of(*report);
+      reply(std::move(call), response);
+    });
+  };
+  if (has_orders) return links.obey(std::move(document), std::move(respond));
+  links.report(std::move(document), std::move(respond));
+}
+
 void handle(CallPtr call, Decoded<DescribeClusterRequest> decoded, const BrokerIdentity& identity, ViewHolder& views, const Access& access,
-            Explainer& explainer, Traffic& traffic, Balancer& balancer) {
+            Explainer& explainer, Traffic& traffic, Balancer& balancer, ClusterLinks& links) {
   const DescribeClusterRequest& request = decoded.request;
   if (request.endpoint_type != kBrokers) return refuse_endpoint_type(std::move(call), request.endpoint_type);
+  if (!request.link_orders.empty() || !request.link_query.empty()) return serve_links(std::move(call), request, access, links);
   if (request.balance_query != 0) return report_balance(std::move(call), static_cast<BalanceQuery>(request.balance_query), access, balancer);
   if (request.history_after_ms >= 0 && may_ask_why(access)) {
     const HistoryResponse history(request, identity.id, call->loop().wall_now(), traffic);

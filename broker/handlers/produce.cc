@@ -386,6 +386,7 @@ void Produce::append(size_t index, const ClusterView& view) {
   const std::optional<BatchView> first = BatchCursor(records).next();
   AppendQueue& queue = AppendQueue::in(call_->append_queue(), loop_);
   const Result<Partition::AppendPermit> permit = ask_permit(*partition, outcome, first, queue);
+  if (permit.code() == kTopicIsMirror) outcome.message = permit.error().message;
   if (!permit) return fail(outcome, permit.code());
 
   // The frame is ours to change: offsets are patched in place.

@@ -49,6 +49,7 @@ class MarkerAppend final : public AppendQueue::Requester {
  public:
   explicit MarkerAppend(Function<void(ErrorCode)> done) : done_(std::move(done)) {}
   void on_appended(size_t, const Partition::Append& append, Duration) override {
+    if (append.result.code() == kTopicIsMirror) return settle(ErrorCode::NONE);
     if (!append.result || !append.result->waits) settle(append.result.code());
   }
   void on_leadership_ended(size_t) override { settle(ErrorCode::NOT_LEADER_OR_FOLLOWER); }
@@ -94,6 +95,8 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     if (!partition) return settle(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
     if (topic == kGroupMetadataTopic) return parts_.groups.write_marker(index, marker.producer_id, marker.producer_epoch, end, std::move(settle));
     const Result<Partition::AppendPermit> permit = partition->permit_append(-1);
+    // A mirror has rejected the records of this transaction, and a marker would take the offset of a source record.
+    if (permit.code() == kTopicIsMirror) return settle(ErrorCode::NONE);
     if (!permit) return settle(permit.code());
     const int64_t now_ms = loop_.wall_now().ms;
     BatchToAppend batch(write_end_transaction_marker(marker.producer_id, marker.producer_epoch, end, now_ms), now_ms);

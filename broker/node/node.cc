@@ -7,6 +7,7 @@
 #include "broker/group/diagnosis/group_diagnosis.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/insight.h"
+#include "broker/link/link_subsystem.h"
 #include "broker/node/config_subsystem.h"
 #include "broker/node/controller_subsystem.h"
 #include "broker/node/coordination_subsystem.h"
@@ -72,6 +73,7 @@ void Node::add_serving_subsystems() {
   subsystems_->add<RequestSubsystem>();
   subsystems_->add<TieringSubsystem>();
   subsystems_->add<StoreAccessSubsystem>(storage_);
+  subsystems_->add<LinkSubsystem>();
   insight_ = &subsystems_->add<Insight>(*subsystems_, storage_.cleaner());
   subsystems_->add<GroupDiagnosis>(*insight_);
   subsystems_->add<ShareSubsystem>(*insight_);

@@ -77,6 +77,8 @@ void LeaderEpochRequester::log_outcomes(const Requests& sent,
       const auto found = sent.find({std::string(topic.topic_name), each.partition_index});
       if (found == sent.end()) continue;
       const auto& [partition, epochs] = *found;
+      // A mirror that has removed records only needs the next epoch.
+      if (each.error_code == ErrorCode::NONE && epochs.above == epochs.current) continue;
       if (each.error_code == ErrorCode::NONE)
         log_info(
             "The controller raises the leader epoch of {} from {} to above {}, which ZooKeeper had "

@@ -282,6 +282,7 @@ Result<Partition::AppendPermit> Partition::permit_append(int16_t acks, const std
   StateLock lock(*log_->mutex);
   if (guard_on("A5 e")) remember_refusal(rejected_early, ErrorCode::NOT_LEADER_OR_FOLLOWER);
   if (log_->log->files().fenced()) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + name_.str() + " is offline"};
+  if (const Status status = surroundings_.mirrors.check_writable(name_.topic, topic_id_); !status) return status.error();
   if (const Status status = check_appendable(guard_on("H18 b") && acks == -1); !status) {
     remember_refusal(batch, status.code());
     return status.error();
@@ -323,12 +324,6 @@ Status Partition::check_refused(const std::optional<ProducerBatch>& batch) {
   return Error{error, "an earlier batch of this producer was refused, and was not sent to " + name_.str() + " again"};
 }
 
-Result<Partition::Appended> append_one(Partition& partition, Partition::Append append) {
-  Partition::Append* const only = &append;
-  partition.append_together({&only, 1});
-  return std::move(append.result);
-}
-
 uint64_t Partition::queue_marker(ProducerId producer) {
   StateLock lock(*log_->mutex);
   return marker_tickets_.try_emplace(producer, ++last_marker_ticket_).first->second;
@@ -367,15 +362,33 @@ void Partition::append_together(std::span<Append* const> appends) {
         if (each->result) each->result = not_leader(name_);
       return;
     }
-    if (log.log_end() > end_before) {
-      collect(leading_->on_appended(log.log_end(), surroundings_.clock.now()), after);
-      parked_.release_followers(after.released);
-      want_flush(after);
-    }
+    if (log.log_end() > end_before) on_log_grown(after);
     for (Append* const each : appends)
       if (each->result && each->on_done) await_ack(*each, after);
   }
   perform(std::move(after));
+}
+
+Status Partition::append_mirrored(LeaderEpoch epoch, const std::function<Status(Log&)>& append) {
+  Afterwards after;
+  Status status;
+  {
+    const auto pending = log_->begin_append();
+    MutexLock lock(*log_->mutex);
+    status = leader_epoch_ == epoch ? check_appendable(false) : not_leader(name_);
+    if (status) status = check_space();
+    if (!status) return status;
+    status = append(*log_->log);
+    if (leading_) on_log_grown(after);
+  }
+  perform(std::move(after));
+  return status;
+}
+
+void Partition::on_log_grown(Afterwards& after) {
+  collect(leading_->on_appended(log_->log->log_end(), surroundings_.clock.now()), after);
+  parked_.release_followers(after.released);
+  want_flush(after);
 }
 
 void Partition::await_ack(Append& append, Afterwards& after) {
@@ -437,6 +450,7 @@ Result<Partition::Appended> Partition::add(Append& append, WallTime now, AppendR
   // The set may have shrunk since the permit; whoever waits for all must not find the record in the log then.
   const bool for_all = append.on_done && append.terms.ack_when == AckWhen::committed;
   Status status = leader_epoch_ == append.permitted ? check_appendable(guard_on("H18 c") && for_all) : not_leader(name_);
+  if (status) status = surroundings_.mirrors.check_writable(name_.topic, topic_id_);
   if (status && append.origin == AppendOrigin::CLIENT) {
     status = check_space();
     append.lacks_space = !status;
@@ -578,48 +592,7 @@ bool Partition::park(const FetchWaiterPtr& waiter, Isolation isolation, Offset e
   return true;
 }
 
-// --- Offsets
-
-Result<Partition::OffsetView> Partition::view_offsets(LeaderEpoch current_leader_epoch, bool leader_only) const {
-  const Log& log = *log_->log;
-  if (const ErrorCode error = check_readable(current_leader_epoch, leader_only); error != ErrorCode::NONE) return Error{error, name_.str()};
-  OffsetView view{log.log_start(), log.high_watermark(), log.last_stable_offset(), log.log_end(), leader_epoch_, {}};
-  view.start_epoch = log.epochs().epoch_at(log.log_start());
-  view.local_start = local_log_start(log);
-  view.high_watermark_lags = leading_ && view.high_watermark < leading_->epoch_start();
-  return view;
-}
-
-Result<Partition::OffsetView> Partition::offsets(LeaderEpoch current_leader_epoch, bool leader_only) const {
-  StateLock lock(*log_->mutex);
-  return view_offsets(current_leader_epoch, leader_only);
-}
-
-Result<Partition::TimestampSearch> Partition::plan_timestamp_search(LeaderEpoch current_leader_epoch, bool leader_only,
-                                                                    std::optional<int64_t> timestamp) const {
-  StateLock lock(*log_->mutex);
-  const Result<OffsetView> view = view_offsets(guard_on("H52") ? current_leader_epoch : LeaderEpoch(), leader_only);
-  if (!view) return view.error();
-  return TimestampSearch{*view, log_->log->reader().plan_timestamp_search(timestamp)};
-}
-
-Result<Partition::SegmentTimes> Partition::segment_times(bool leader_only) const {
-  const int64_t now_ms = surroundings_.clock.wall_now().ms;
-  StateLock lock(*log_->mutex);
-  const Result<OffsetView> view = view_offsets(LeaderEpoch(), leader_only);
-  if (!view) return view.error();
-  SegmentTimes times{*view, {}, now_ms};
-  for (const SegmentPtr& segment : *log_->log->local().segments())
-    times.segments.emplace_back(segment->base_offset(), segment->sealed() ? segment->seal()->modified_ms : log_->log->local().active().modified().ms);
-  times.segments.front().first = std::min(times.segments.front().first, view->log_start);
-  return times;
-}
-
-Result<EpochEnd> Partition::end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked, bool leader_only) const {
-  StateLock lock(*log_->mutex);
-  if (const ErrorCode error = check_readable(current_leader_epoch, leader_only); error != ErrorCode::NONE) return Error{error, name_.str()};
-  return log_->log->reader().end_of_epoch(asked);
-}
+// --- The log start offset
 
 Result<Offset> Partition::delete_records(Offset before) {
   Afterwards after;
@@ -627,6 +600,7 @@ Result<Offset> Partition::delete_records(Offset before) {
   {
     StateLock lock(*log_->mutex);
     if (const Status status = check_appendable(false); !status) return status.error();
+    if (const Status status = surroundings_.mirrors.check_writable(name_.topic, topic_id_); !status) return status.error();
     Log& log = *log_->log;
     if (!log.config()->cleanup_delete)
       return Error{ErrorCode::POLICY_VIOLATION, "the cleanup.policy of " + name_.topic + " has no delete: its records cannot be deleted"};

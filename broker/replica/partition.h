@@ -26,6 +26,7 @@
 #include "broker/replica/lagging_followers.h"
 #include "broker/replica/leader.h"
 #include "broker/replica/lost_registrations.h"
+#include "broker/replica/mirrored_topics.h"
 #include "broker/replica/parked_requests.h"
 #include "broker/replica/partition_follower.h"
 #include "broker/replica/role_state.h"
@@ -77,6 +78,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     StateChangeLog state_changes{clock};
     AckHold ack_hold{};
     ControlNews control_news{};
+    MirroredTopics mirrors{};
   };
   // A produce's answer: NONE when enough replicas have it.
   using OnCommitted = AckCallback;
@@ -128,7 +130,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
     LogConfigPtr config;
     Offset log_start;
   };
-  // Stage one: may this broker append? NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS (acks=all), KAFKA_STORAGE_ERROR. `batch`: an idempotent client's,
+  // Stage one: may this broker append? NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS (acks=all), KAFKA_STORAGE_ERROR, kTopicIsMirror.
+  // `batch`: an idempotent client's,
   // which is refused too if one before it was. `is_backlogged`: see AppendQueue. `rejected_early`: see EarlyBatches.
   Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {}, bool is_backlogged = false,
                                      const std::optional<ProducerBatch>& rejected_early = {}) EXCLUDES(*log_->mutex);
@@ -161,6 +164,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Appends the batches in this order, with as few writes as possible, and sets `result` of each. It blocks while the disk does, so a task of
   // an event loop uses AppendQueue instead.
   void append_together(std::span<Append* const> appends) EXCLUDES(*log_->mutex);
+  // For a link, which brings batches that have their offsets. Runs `append` under the lock if this broker leads in `epoch` and has disk space, and
+  // then replicates what it has added to the log. It blocks like append_together.
+  Status append_mirrored(LeaderEpoch epoch, const std::function<Status(Log&)>& append) EXCLUDES(*log_->mutex);
   // Before the coordinator of a transactional batch is asked whether this partition takes part; nullopt: it need not be, the transaction is open here.
   // NOT_LEADER_OR_FOLLOWER.
   Result<std::optional<TransactionGuard>> begin_verification(const ProducerBatch& batch) EXCLUDES(*log_->mutex);
@@ -313,6 +319,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Result<OffsetView> view_offsets(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
   Offset end_for(Isolation isolation) const REQUIRES(*log_->mutex);
   void collect(const Leader::Effects& effects, Afterwards& after) REQUIRES(*log_->mutex);
+  void on_log_grown(Afterwards& after) REQUIRES(*log_->mutex);
   void collect_acks(Afterwards& after) REQUIRES(*log_->mutex);
   void want_flush(Afterwards& after) REQUIRES(*log_->mutex);
   void on_flushed() EXCLUDES(*log_->mutex);
@@ -349,6 +356,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
 using PartitionPtr = std::shared_ptr<Partition>;
 
 // Partition::append_together for a single batch.
-Result<Partition::Appended> append_one(Partition& partition, Partition::Append append);
+inline Result<Partition::Appended> append_one(Partition& partition, Partition::Append append) {
+  Partition::Append* const only = &append;
+  partition.append_together({&only, 1});
+  return std::move(append.result);
+}
 
 }  // namespace quokka

@@ -46,6 +46,7 @@ class ReplicaTable {
   // Logs the changes of this broker's partitions that a controller of Apache Kafka made between the two views.
   void log_observed_changes(const ClusterView& before, const ClusterView& after, const std::vector<TopicPartition>& changed);
   ControlNews& control_news() { return surroundings_.control_news; }
+  MirroredTopics& mirrors() { return surroundings_.mirrors; }
   AckHold& ack_hold() { return surroundings_.ack_hold; }
   // Kafka's numbers about all of them.
   void collect(MetricSink& sink) const;

@@ -15,6 +15,7 @@
 #include "coord/session/session_file.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/loop.h"
+#include "protocol/base/properties.h"
 #include "protocol/client/stream.h"
 
 namespace quokka {
@@ -90,6 +91,9 @@ struct NodePorts {
   std::optional<RemotePorts> remote = std::nullopt;
   // Runs the controller's requests, which must go on when a disk has blocked all threads of `pool`. nullptr: `pool` runs them.
   Pool* control_pool = nullptr;
+  // On a pool thread. Returns the streams of one of `loops`, or of the coordination loop, to the source cluster of a link. `security` has the
+  // configs of a Kafka client.
+  std::function<Result<std::unique_ptr<Streams>>(Loop& loop, const Properties& security)> open_source_streams = nullptr;
 };
 
 }  // namespace quokka

@@ -16,6 +16,7 @@ class Authorizer;
 class Balancer;
 class ClientQuotas;
 class ClientRedirection;
+class ClusterLinks;
 class ConfigStore;
 class Configuration;
 class ControlRequests;
@@ -132,6 +133,8 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      ShareCoordinator, ShareStateStore, ShareDelivery, QueueInspector,
                                      // balancing
                                      Balancer, PartitionRates,
+                                     // links to other clusters
+                                     ClusterLinks,
                                      // diagnosis
                                      Explainer, const AccusedHolder> {};
 

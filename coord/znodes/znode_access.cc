@@ -7,8 +7,8 @@ namespace quokka::znodes {
 namespace {
 
 // These subtrees hold passwords, or data from which a password can be recovered.
-constexpr std::array<std::string_view, 3> kSecretRoots = {"/config/users", "/config/brokers",
-                                                          "/delegation_token/tokens"};
+constexpr std::array<std::string_view, 4> kSecretRoots = {
+    "/config/users", "/config/brokers", "/delegation_token/tokens", "/cluster/quokka_links"};
 
 }  // namespace
 

@@ -35,7 +35,11 @@ struct BrokerMachine::Life {
                                                            [this, &owner](const std::string&, const SessionFile&) { return open_session(owner); },
                                                            *server,
                                                            nullptr,
-                                                           remote});
+                                                           remote,
+                                                           nullptr,
+                                                           [&network, &machine](Loop& loop, const Properties&) -> Result<std::unique_ptr<Streams>> {
+                                                             return network.streams(machine.host, loop);
+                                                           }});
   }
   ~Life() {
     for (const auto& loop : loops) loop->stop();

@@ -2,6 +2,7 @@
 //
 // Not in Kafka: tagged field 31 of the request is a command to the balancer, and tagged field 31 of
 // the response is its report (coord/balance/balance_json.h). Kafka ignores the field.
+// Tagged field 30 is the same for links (coord/link/link_json.h).
 //
 // Version 1 can forbid a change of the replication factor (KIP-860).
 #pragma once
@@ -26,6 +27,7 @@ struct AlterPartitionReassignmentsRequest {
   int32_t timeout_ms = 60000;
   Array<ReassignableTopic> topics;
   Bytes balance_command;
+  Bytes link_command{};
   bool allow_replication_factor_change = true;
 };
 
@@ -41,6 +43,7 @@ inline void fields(Codec& c, AlterPartitionReassignmentsRequest& m) {
   c.field(m.timeout_ms, "timeout_ms");
   c.field(m.allow_replication_factor_change, "allow_replication_factor_change", since(1));
   c.field(m.topics, "topics");
+  c.tag(m.link_command, 30, "link_command", always().or_dropped());
   c.tag(m.balance_command, 31, "balance_command", always().or_dropped());
 }
 
@@ -62,6 +65,7 @@ struct AlterPartitionReassignmentsResponse {
   std::optional<std::string_view> error_message = std::string_view();
   Array<ReassignableTopicResponse> responses;
   Bytes balance_report;
+  Bytes link_report{};
   bool allow_replication_factor_change = true;
 };
 
@@ -81,6 +85,7 @@ inline void fields(Codec& c, AlterPartitionReassignmentsResponse& m) {
   c.field(m.error_code, "error_code");
   c.field(m.error_message, "error_message", always(), always());
   c.field(m.responses, "responses");
+  c.tag(m.link_report, 30, "link_report", always().or_dropped());
   c.tag(m.balance_report, 31, "balance_report", always().or_dropped());
 }
 

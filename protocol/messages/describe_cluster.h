@@ -6,6 +6,8 @@
 // they ask. Tagged fields 26 to 29 request and return the dashboard's metric samples. They travel
 // in this API because a broker that does not know them responds without checking an ACL.
 // Tagged field 25 requests and returns the balancer's report, which only the controller has.
+// Tagged field 24 is a query about links, and 23 has the controller's orders for a link. Tagged
+// field 24 of the response has the result of either (coord/link/link_json.h).
 //
 // Version 2 can include fenced brokers (KIP-1073).
 #pragma once
@@ -29,12 +31,16 @@ struct DescribeClusterRequest {
   std::optional<std::string_view> question;  // "topic=orders&partition=3"; "" asks for whatever is wrong
   int8_t balance_query = 0;                  // a BalanceQuery (coord/balance/balancer.h)
   bool include_fenced_brokers = false;
+  Bytes link_orders;
+  Bytes link_query;
 };
 
 inline void fields(Codec& c, DescribeClusterRequest& m) {
   c.field(m.include_cluster_authorized_operations, "include_cluster_authorized_operations");
   c.field(m.endpoint_type, "endpoint_type", since(1));
   c.field(m.include_fenced_brokers, "include_fenced_brokers", since(2));
+  c.tag(m.link_orders, 23, "link_orders", always().or_dropped());
+  c.tag(m.link_query, 24, "link_query", always().or_dropped());
   c.tag(m.balance_query, 25, "balance_query", always().or_dropped());
   c.tag(m.history_after_ms, 26, "history_after_ms", always().or_dropped());
   c.tag(m.include_busiest_topics, 27, "include_busiest_topics", always().or_dropped());
@@ -89,6 +95,7 @@ struct DescribeClusterResponse {
   int64_t wall_ms = -1;  // the clock of a broker that was asked to explain; -1: it does not explain
   Array<Problem> problems;
   Bytes balance_report;  // JSON
+  Bytes link_report;     // JSON
 };
 
 inline void fields(Codec& c, DescribeClusterResponse::DescribeClusterBroker& m) {
@@ -125,6 +132,7 @@ inline void fields(Codec& c, DescribeClusterResponse& m) {
   c.field(m.controller_id, "controller_id");
   c.field(m.brokers, "brokers");
   c.field(m.cluster_authorized_operations, "cluster_authorized_operations");
+  c.tag(m.link_report, 24, "link_report", always().or_dropped());
   c.tag(m.balance_report, 25, "balance_report", always().or_dropped());
   c.tag(m.history_wall_ms, 26, "history_wall_ms", always().or_dropped());
   c.tag(m.is_history_restored, 27, "is_history_restored", always().or_dropped());

@@ -12,6 +12,7 @@
   TOOL("decommission", decommission)                                         \
   TOOL("doctor", doctor)                                                     \
   TOOL("explain", explain)                                                   \
+  TOOL("link", cluster_link)                                                 \
   TOOL("maintenance", maintenance)                                           \
   TOOL("preflight", preflight)                                               \
   TOOL("recover-metadata", recover_metadata)                                 \

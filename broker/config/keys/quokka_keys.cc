@@ -86,6 +86,10 @@ constexpr ConfigKey kQuokkaRows[] = {
      "broker, once no broker has joined for 10 seconds. It changes only the defaults of "
      "offsets.topic.replication.factor, transaction.state.log.replication.factor and "
      "transaction.state.log.min.isr."},
+    {"quokka.link.allowed.credentials", list, "", read_only, any_value,
+     at_start(COMPUTED(BrokerConfig, quokka_link_allowed_credentials)),
+     "The keytabs, ticket caches and OAuth token URLs that a link may use to authenticate to its "
+     "source. A link whose config names any other file or URL is rejected."},
     {"quokka.log.dir.reserve.bytes", int64, nullptr, cluster_wide, at_least(0),
      at_once(COMPUTED(BrokerConfig, quokka_log_dir_reserve_bytes)),
      "Free space below which a log directory rejects the records of clients and pauses "

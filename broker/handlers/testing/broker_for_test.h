@@ -41,6 +41,7 @@
 #include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_verifier.h"
 #include "coord/balance/balancer.h"
+#include "coord/link/cluster_links.h"
 #include "coord/causes/problem.h"
 #include "coord/configs/config_store.h"
 #include "coord/controller/runner/testing/runner_harness.h"
@@ -87,6 +88,13 @@ struct OneProblem final : Explainer {
   void explain(Question question, ExplainScope, Function<void(Problems)> done) override {
     done({{"trouble", Severity::warning, query_of(question), WallTime{7}, "cause", "advice"}});
   }
+};
+
+// Responds with the name of the method and its argument.
+struct EchoingLinks final : ClusterLinks {
+  void run(std::string command, Requester, Responded done) override { done("run " + command); }
+  void report(std::string query, Responded done) override { done("report " + query); }
+  void obey(std::string orders, Responded done) override { done("obey " + orders); }
 };
 
 // Records the last command, and reports that the balancer is paused.
@@ -161,7 +169,7 @@ struct BrokerForTest {
     services->provide(*shares, *share_states, *share_delivery);
     services->provide(*groups, *transactions, *verifier, *producer_ids);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer, redirection);
-    services->provide(balancer, partition_rates, tiering, tiering_gate, store_access);
+    services->provide(balancer, links, partition_rates, tiering, tiering_gate, store_access);
     tiering_gate.on_registrations({});
     topic_creator->placer().set_tiering_gate(tiering_gate);
   }
@@ -253,6 +261,7 @@ struct BrokerForTest {
   std::unique_ptr<ShareDelivery> share_delivery;
   OneProblem explainer;
   PausedBalancer balancer;
+  EchoingLinks links;
   PartitionRates partition_rates{traffic};
   NoTiering tiering;
   StoreAccessTracker store_access{Duration::seconds(30)};

@@ -1,0 +1,43 @@
+// Limits the rate and the memory of one link's fetches on one broker. PURE.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "protocol/base/time.h"
+
+namespace quokka::links {
+
+// LinkFetcher owns it, and its lanes share it.
+class FetchBudget {
+ public:
+  // Each lane holds one response at a time. A single batch may exceed these sizes.
+  static constexpr int64_t kAllResponsesBytesMax = 256 << 20, kResponseBytesMin = 1 << 20;
+
+  void set_throttle(int64_t bytes_per_second) {
+    if (bytes_per_second != throttle_) paid_until_ = {};
+    throttle_ = bytes_per_second;
+  }
+  void set_lanes(size_t lanes) { lanes_ = std::max<int64_t>(1, static_cast<int64_t>(lanes)); }
+
+  // No fetch may be sent before this time.
+  MonoTime free_at() const { return paid_until_; }
+  int32_t response_bytes(int64_t wanted) const {
+    int64_t bytes = std::min(wanted, std::max(kResponseBytesMin, kAllResponsesBytesMax / lanes_));
+    if (throttle_ > 0) bytes = std::min(bytes, std::max<int64_t>(1024, throttle_ / lanes_));
+    return static_cast<int32_t>(bytes);
+  }
+  void on_fetched(int64_t bytes, MonoTime now) {
+    if (throttle_ == 0) return;
+    // Unused time counts for a second, so that round trips do not lower the rate.
+    paid_until_ = std::max(paid_until_, now - Duration::seconds(1)) +
+                  Duration::micros(bytes * 1'000'000 / throttle_);
+  }
+
+ private:
+  int64_t throttle_ = 0;
+  int64_t lanes_ = 1;
+  MonoTime paid_until_{};
+};
+
+}  // namespace quokka::links

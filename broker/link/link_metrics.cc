@@ -1,0 +1,71 @@
+#include "broker/link/link_metrics.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quokka::links {
+
+LinkMetrics::LinkMetrics(Registry& registry)
+    : registry_(registry),
+      collector_(registry.collect([this](MetricSink& sink) { collect(sink); })) {
+  registry.describe(kLinkFamily,
+                    "The lag of the mirrored partitions that this broker leads, and on the "
+                    "controller the age of each sync of a link");
+}
+
+void LinkMetrics::set_progress(const Link& link, const std::vector<MirrorProgress>& mirrors) {
+  std::map<Uuid, const MirrorProgress*> by_id;
+  for (const MirrorProgress& each : mirrors) by_id[each.mirror] = &each;
+  std::map<std::string, TopicFigures> topics;
+  for (const auto& [topic, mirror] : link.mirrors) {
+    const auto found = by_id.find(mirror.id);
+    if (found == by_id.end() || !mirror.is_fetched()) continue;
+    TopicFigures& figures = topics[topic];
+    figures.is_paused = mirror.is_paused || link.state == LinkState::paused;
+    for (const PartitionProgress& each : found->second->partitions) {
+      figures.lag_records += std::max<int64_t>(0, each.lag_records);
+      figures.lag_ms = std::max(figures.lag_ms, each.lag_ms);
+      if (each.phase == PartitionPhase::stalled) ++figures.stalled;
+      if (each.phase == PartitionPhase::stopped || each.phase == PartitionPhase::detached)
+        ++figures.stopped;
+    }
+  }
+  const MutexLock lock(mutex_);
+  links_[link.name].topics = std::move(topics);
+}
+
+void LinkMetrics::set_syncs(const std::string& link, std::vector<SyncReport> syncs) {
+  const MutexLock lock(mutex_);
+  links_[link].syncs = std::move(syncs);
+}
+
+void LinkMetrics::keep_only(const LinkTable& links) {
+  std::vector<std::string> removed;
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [link, figures] : links_)
+      if (!links.contains(link)) removed.push_back(link);
+    for (const std::string& link : removed) links_.erase(link);
+  }
+  for (const std::string& link : removed)
+    registry_.remove_series(kLinkFamily, kBytesInMetric, {{"link", link}});
+}
+
+void LinkMetrics::collect(MetricSink& sink) const {
+  const MutexLock lock(mutex_);
+  for (const auto& [link, figures] : links_) {
+    for (const auto& [topic, each] : figures.topics) {
+      const Labels labels{{"link", link}, {"topic", topic}};
+      sink.gauge(kLinkFamily, "LagRecords", labels, static_cast<double>(each.lag_records));
+      sink.gauge(kLinkFamily, "LagSeconds", labels, static_cast<double>(each.lag_ms) / 1000);
+      sink.gauge(kLinkFamily, "StoppedPartitions", labels, static_cast<double>(each.stopped));
+      sink.gauge(kLinkFamily, "StalledPartitions", labels, static_cast<double>(each.stalled));
+      sink.gauge(kLinkFamily, "Paused", labels, each.is_paused ? 1 : 0);
+    }
+    for (const SyncReport& sync : figures.syncs)
+      sink.gauge(kLinkFamily, "SyncAgeSeconds", {{"link", link}, {"sync", sync.name}},
+                 static_cast<double>(sync.age_ms) / 1000);
+  }
+}
+
+}  // namespace quokka::links

@@ -1,0 +1,198 @@
+#include "broker/link/local_mirrors.h"
+
+#include <utility>
+
+#include "broker/link/connection_check.h"
+#include "broker/link/offset_writer.h"
+#include "broker/link/promotion_marks.h"
+#include "broker/replica/replica_table.h"
+#include "protocol/base/crc32c.h"
+
+namespace quokka::links {
+namespace {
+
+// A disk that hangs must not hold up a failover.
+constexpr Duration kMarkWriteWait = Duration::seconds(1);
+
+std::vector<std::string> usable_directories(NodeContext& context) {
+  std::vector<std::string> paths;
+  for (const DirectoryHealthPtr& each : context.services().get<LogDirectories>().directories())
+    if (!each->offline() && !each->hangs()) paths.push_back(each->path());
+  return paths;
+}
+
+// Returns the mirrors that are marked although the link does not have them as promoted.
+std::vector<Uuid> forgotten_promotions(const Link& link, const std::set<Uuid>& marked) {
+  std::vector<Uuid> ids;
+  for (const auto& [topic, mirror] : link.mirrors)
+    if (mirror.state != MirrorState::promoted && marked.contains(mirror.id))
+      ids.push_back(mirror.id);
+  return ids;
+}
+
+LinkPtr with_marks(const LinkPtr& link, const std::set<Uuid>& marked) {
+  if (forgotten_promotions(*link, marked).empty()) return link;
+  Link corrected = *link;
+  for (auto& [topic, mirror] : corrected.mirrors)
+    if (marked.contains(mirror.id)) mirror.state = MirrorState::promoted;
+  return std::make_shared<const Link>(std::move(corrected));
+}
+
+}  // namespace
+
+LocalMirrors::LocalMirrors(NodeContext& context, LinkStore& store, LinkMetrics& metrics)
+    : context_(context), store_(store), metrics_(metrics), scope_(context.loop()) {
+  for (const LoopWithStreams& each : context.ports().loops)
+    hosts_.push_back(std::make_unique<MirrorHost>(context, each.loop));
+}
+
+size_t LocalMirrors::host_of(const std::string& link) const {
+  return crc32c(bytes_of(link)) % hosts_.size();
+}
+
+void LocalMirrors::prepare(StepDone done) {
+  scope_.on_pool(
+      context_.pool(),
+      [&disk = context_.ports().disk, directories = usable_directories(context_)] {
+        return read_promotion_marks(disk, directories);
+      },
+      [this, done = std::move(done)](std::vector<Uuid> marks) mutable {
+        marks_ = std::move(marks);
+        marked_.insert(marks_.begin(), marks_.end());
+        has_marks_ = true;
+        store_.refresh([this, done = std::move(done)](Status status) mutable {
+          put_into_effect(store_.links());
+          done(std::move(status));
+        });
+      });
+}
+
+// A promotion takes effect only after it is marked on disk.
+void LocalMirrors::apply() {
+  if (!has_marks_ || is_writing_marks_ || scope_.is_closed()) return;
+  const size_t known = marks_.size();
+  for (const auto& [name, link] : store_.links())
+    for (const auto& [topic, mirror] : link->mirrors)
+      if (mirror.state == MirrorState::promoted && marked_.insert(mirror.id).second)
+        marks_.push_back(mirror.id);
+  if (marks_.size() > known) return write_marks();
+  put_into_effect(store_.links());
+  for (Task& waiting : std::exchange(awaiting_marks_, {})) waiting();
+}
+
+void LocalMirrors::write_marks() {
+  is_writing_marks_ = true;
+  const auto gathering = Gathering::begin(context_.loop(), scope_.bind([this] {
+    is_writing_marks_ = false;
+    apply();
+  }));
+  gathering->end_within(kMarkWriteWait);
+  for (const std::string& directory : usable_directories(context_))
+    mark_writers_.try_emplace(directory, context_.pool())
+        .first->second.run([&disk = context_.ports().disk, directory, marks = marks_,
+                            written = gathering->expect()]() mutable {
+          write_promotion_marks(disk, directory, marks);
+          written();
+        });
+  gathering->all_are_asked();
+}
+
+void LocalMirrors::put_into_effect(const LinkTable& stored) {
+  if (stored.empty() && effective_.empty()) return;
+  effective_.clear();
+  MirroredTopics::Links read_only;
+  std::vector<LinkTable> by_host(hosts_.size());
+  for (const auto& [name, link] : stored) {
+    const LinkPtr effective = with_marks(link, marked_);
+    effective_[name] = by_host[host_of(name)][name] = effective;
+    for (const auto& [topic, mirror] : effective->mirrors)
+      if (mirror.state != MirrorState::promoted) read_only[mirror.topic_id] = name;
+  }
+  context_.services().get<ReplicaTable>().mirrors().set(std::move(read_only));
+  metrics_.keep_only(effective_);
+  for (size_t i = 0; i < hosts_.size(); ++i)
+    hosts_[i]->loop().post(
+        [&host = *hosts_[i], links = std::move(by_host[i])] { host.set_links(links); });
+}
+
+void LocalMirrors::ask_host(const LinkOrders& orders, MirrorHost::Reported done) {
+  MirrorHost& host = *hosts_[host_of(orders.link)];
+  host.loop().post(
+      [&host, orders, done = std::move(done)]() mutable { host.obey(orders, std::move(done)); });
+}
+
+void LocalMirrors::update_metrics() {
+  for (const auto& [name, link] : effective_) {
+    ask_host({name}, [this, of = link](std::vector<MirrorProgress> mirrors) {
+      scope_.post([this, of, mirrors = std::move(mirrors)] {
+        if (effective_.contains(of->name)) metrics_.set_progress(*of, mirrors);
+      });
+    });
+  }
+}
+
+void LocalMirrors::obey(LinkOrders orders, Function<void(OrderResults)> done) {
+  const auto known = effective_.find(orders.link);
+  if (orders.revision <= (known == effective_.end() ? 0 : known->second->revision))
+    return perform(orders, std::move(done));
+  store_.refresh([this, orders = std::move(orders), done = std::move(done)](const Status&) mutable {
+    Task go_on = [this, orders = std::move(orders), done = std::move(done)]() mutable {
+      perform(orders, std::move(done));
+    };
+    if (!is_writing_marks_) return go_on();
+    awaiting_marks_.push_back(std::move(go_on));
+  });
+}
+
+void LocalMirrors::perform(const LinkOrders& orders, Function<void(OrderResults)> done) {
+  const auto results = std::make_shared<OrderResults>();
+  const auto gathering = Gathering::begin(
+      context_.loop(), [results, done = std::move(done)]() mutable { done(std::move(*results)); });
+  const auto known = effective_.find(orders.link);
+  const LinkPtr link = known == effective_.end() ? nullptr : known->second;
+  results->revision = link ? link->revision : 0;
+  if (const LinkPtr stored = store_.find(orders.link))
+    results->promoted = forgotten_promotions(*stored, marked_);
+  if (orders.wants_progress)
+    ask_host(orders, gathering->expect<std::vector<MirrorProgress>>(
+                         [results](auto mirrors) { results->mirrors = std::move(mirrors); }));
+  for (int32_t index = 0; index < std::ssize(orders.groups); ++index) {
+    auto note = gathering->expect<GroupOutcome>([results, index](GroupOutcome outcome) {
+      if (outcome == GroupOutcome::kept) results->kept_groups.push_back(index);
+      if (outcome == GroupOutcome::failed) results->failed_groups.push_back(index);
+    });
+    if (results->revision < orders.revision || !link)
+      note(GroupOutcome::failed);
+    else
+      write_copied_offsets(context_, link, orders.groups[static_cast<size_t>(index)],
+                           std::move(note));
+  }
+  if (orders.candidate)
+    check_candidate(*orders.candidate, gathering->expect<Status>([results](const Status& status) {
+      if (!status) results->connection_error = status.error().message;
+    }));
+  gathering->all_are_asked();
+}
+
+void LocalMirrors::check_candidate(const Link& candidate, Function<void(Status)> done) {
+  if (candidates_.size() >= kLinksMax)
+    return done(invalid_request("Too many links are being checked at once."));
+  const auto source = candidates_.emplace(candidates_.end(), context_, context_.loop(), candidate);
+  check_connections(*source, [this, source, done = std::move(done)](Status status) mutable {
+    scope_.post([this, source] { candidates_.erase(source); });
+    done(std::move(status));
+  });
+}
+
+void LocalMirrors::stop(Task done) {
+  scope_.close();
+  candidates_.clear();
+  const auto gathering = Gathering::begin(context_.loop(), std::move(done));
+  for (const std::unique_ptr<MirrorHost>& each : hosts_)
+    each->loop().post([&host = *each, stopped = gathering->expect()]() mutable {
+      host.stop(std::move(stopped));
+    });
+  gathering->all_are_asked();
+}
+
+}  // namespace quokka::links

@@ -1,0 +1,55 @@
+// This broker's share of all links: it keeps clients from writing to mirrors, runs the fetchers,
+// and obeys the controller's orders.
+#pragma once
+
+#include <list>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "broker/link/link_metrics.h"
+#include "broker/link/link_store.h"
+#include "broker/link/mirror_host.h"
+
+namespace quokka::links {
+
+// LinkSubsystem owns it, and calls it on the coordination loop, where all callbacks run too.
+class LocalMirrors {
+ public:
+  // The references must outlive this object.
+  LocalMirrors(NodeContext& context, LinkStore& store, LinkMetrics& metrics);
+
+  // Reads the promotion marks and the links. No client may be admitted before `done`.
+  void prepare(StepDone done);
+  // Puts the store's links into effect.
+  void apply();
+  void update_metrics();
+  void obey(LinkOrders orders, Function<void(OrderResults)> done);
+  void stop(Task done);
+
+ private:
+  void write_marks();
+  void put_into_effect(const LinkTable& stored);
+  void perform(const LinkOrders& orders, Function<void(OrderResults)> done);
+  void check_candidate(const Link& candidate, Function<void(Status)> done);
+  // `done` runs on any thread.
+  void ask_host(const LinkOrders& orders, MirrorHost::Reported done);
+  size_t host_of(const std::string& link) const;
+
+  NodeContext& context_;
+  LinkStore& store_;
+  LinkMetrics& metrics_;
+  std::vector<std::unique_ptr<MirrorHost>> hosts_;
+  // Has an entry for each log directory that has been written to, so that writes keep their order.
+  std::map<std::string, Serial> mark_writers_;
+  std::vector<Uuid> marks_;  // oldest first
+  std::set<Uuid> marked_;
+  bool has_marks_ = false;
+  bool is_writing_marks_ = false;
+  std::vector<Task> awaiting_marks_;
+  LinkTable effective_;  // the stored links, with all marked mirrors promoted
+  std::list<SourceClient> candidates_;
+  Scope scope_;
+};
+
+}  // namespace quokka::links

@@ -1,0 +1,192 @@
+#include "broker/link/mirror_commands.h"
+
+#include <utility>
+
+#include "coord/causes/problem.h"
+#include "coord/link/link_edits.h"
+#include "coord/link/link_report.h"
+#include "coord/link/topic_selection.h"
+
+namespace quokka::links {
+namespace {
+
+// A mirror of a busy source never has a lag of zero records.
+constexpr int64_t kCaughtUpLagMs = 1000;
+
+struct MirrorCommand {
+  LinkControl& control;
+  LinkCommand command;
+  Function<void(Result<LinksReport>)> done;
+  LinksReport report{};
+};
+using MirrorCommandPtr = std::shared_ptr<MirrorCommand>;
+
+std::vector<std::string> unpromoted(const Link& link, std::vector<std::string> topics) {
+  std::erase_if(topics, [&](const std::string& topic) {
+    const auto found = link.mirrors.find(topic);
+    return found == link.mirrors.end() || found->second.state == MirrorState::promoted;
+  });
+  return topics;
+}
+
+void plan_failover(const Link& link, const std::vector<std::string>& topics,
+                   const LinkProgress& progress, LinksReport& report) {
+  if (topics.empty()) return;
+  report.steps.push_back(
+      "Stop fetching, abort the open transactions, and make these topics writable: " +
+      list_text(topics) + ".");
+  const bool is_reachable = std::ranges::any_of(topics, [&](const std::string& topic) {
+    const PartitionProgress* first = progress.find(link.mirrors.at(topic), 0);
+    return first != nullptr && first->phase == PartitionPhase::copying && first->silent_ms == 0;
+  });
+  if (is_reachable)
+    report.warnings.emplace_back(
+        "The source still responds, and what it gets from now on is not copied. `quokka link "
+        "promote` proves that nothing is missing.");
+}
+
+void plan(const Link& link, const LinkCommand& command, const LinkProgress& progress,
+          LinksReport& report) {
+  const std::vector<std::string> topics = unpromoted(link, report.selected_topics);
+  const std::string listed = topics.empty() ? "none" : list_text(topics);
+  const bool is_whole = command.selected_topics.empty();
+  if (command.action == LinkAction::pause) {
+    report.steps.push_back("Stop copying these topics, which stay read-only: " + listed + ".");
+    report.warnings.emplace_back("The source may delete records during the pause.");
+  } else if (command.action == LinkAction::resume) {
+    report.steps.push_back("Compare these topics with the source and copy on: " + listed + ".");
+    if (command.accepts_differences)
+      report.steps.emplace_back(
+          "Move records that the source lacks into directories with the suffix -stray, and skip "
+          "records that the source has deleted.");
+  } else {
+    plan_failover(link, topics, progress, report);
+    if (command.action == LinkAction::remove)
+      report.steps.push_back("Delete link " + link.name + ". No record is deleted.");
+    else if (is_whole && link.state <= LinkState::paused)
+      report.steps.emplace_back("Create no further mirrors.");
+  }
+}
+
+Status edit(Link& link, const LinkCommand& command, const LinkProgress& progress, WallTime now) {
+  const auto topics = select_mirrors(link, command.selected_topics);
+  if (!topics) return topics.error();
+  const bool is_whole = command.selected_topics.empty();
+  if (command.action == LinkAction::resume) return resume_mirrors(link, *topics, is_whole);
+  if (command.action == LinkAction::pause) {
+    pause_mirrors(link, *topics, is_whole);
+    return {};
+  }
+  begin_promotion(link, *topics, true, progress, now);
+  if (command.action == LinkAction::remove)
+    link.state = LinkState::deleting;
+  else if (is_whole && link.state <= LinkState::paused)
+    link.state = LinkState::ended;
+  return {};
+}
+
+// Returns the first mirror that does not copy yet, or with `needs_no_lag` still lags.
+Result<std::string> why_not_copying(const Link& link, const MirrorCommand& running,
+                                    bool needs_no_lag) {
+  const LinkProgress& progress = running.control.progress();
+  int64_t lag = 0;
+  for (const std::string& topic : unpromoted(link, running.report.selected_topics)) {
+    const Mirror& mirror = link.mirrors.at(topic);
+    if (mirror.state == MirrorState::creating) return "Topic " + topic + " is being created.";
+    for (int32_t index = 0; mirror.is_fetched() && index < mirror.partition_count; ++index) {
+      const PartitionProgress* found = progress.find(mirror, index);
+      const std::string partition = fmt::format("Partition {}-{}", topic, index);
+      if (found == nullptr) return partition + " has no leader that responds.";
+      if (found->phase == PartitionPhase::stopped && !running.command.accepts_differences &&
+          running.command.action != LinkAction::reverse)
+        return invalid_request(partition + " has stopped. " + found->problem +
+                               " `quokka explain` shows the ways to go on.");
+      if (found->phase == PartitionPhase::idle) return partition + " is paused.";
+      if (found->phase != PartitionPhase::copying)
+        return partition + " is being compared with the source. " + found->problem;
+      if (needs_no_lag && found->lag_records > 0 &&
+          (found->lag_ms > kCaughtUpLagMs || found->high_watermark == 0))
+        lag += found->lag_records;
+    }
+    if (mirror.state == MirrorState::reversing)
+      return "Topic " + topic + " has not yet copied past the point of the promotion.";
+  }
+  return lag > 0 ? fmt::format("The mirrors lack {} records of the source.", lag) : "";
+}
+
+void finish_failover(const MirrorCommandPtr& running) {
+  LinkControl& control = running->control;
+  const LinkPtr link = control.link();
+  running->report.waits_for = why_not_writable(*link, running->report.selected_topics,
+                                               control.progress(), *control.context().view().get());
+  if (running->command.action != LinkAction::remove || !running->report.waits_for.empty())
+    return running->done(running->report);
+  running->report.links = {report_of(*link, nullptr, false)};
+  control.remove([running](const Status& status) {
+    running->done(status ? Result<LinksReport>(running->report) : status.error());
+  });
+}
+
+void follow(const MirrorCommandPtr& running) {
+  LinkControl& control = running->control;
+  const LinkAction action = running->command.action;
+  if (action == LinkAction::failover || action == LinkAction::remove)
+    // The first poll seals the partitions, and the second confirms that the brokers know it.
+    return control.poll(
+        {}, [running] { running->control.poll({}, [running] { finish_failover(running); }); });
+  const LinkPtr link = control.link();
+  std::vector<Uuid> realigned;
+  for (const std::string& topic : unpromoted(*link, running->report.selected_topics))
+    if (const Mirror& mirror = link->mirrors.at(topic);
+        running->command.accepts_differences ||
+        (action == LinkAction::reverse && mirror.state == MirrorState::reversing))
+      realigned.push_back(mirror.id);
+  control.poll(std::move(realigned), [running, action] {
+    if (action == LinkAction::pause) return running->done(running->report);
+    const bool needs_no_lag = action == LinkAction::create || action == LinkAction::alter;
+    Result<std::string> obstacle =
+        why_not_copying(*running->control.link(), *running, needs_no_lag);
+    if (!obstacle) return running->done(obstacle.error());
+    running->report.waits_for = *std::move(obstacle);
+    running->done(running->report);
+  });
+}
+
+void on_progress_known(const MirrorCommandPtr& running) {
+  LinkControl& control = running->control;
+  const LinkCommand& command = running->command;
+  const LinkPtr link = control.link();
+  auto topics = select_mirrors(*link, command.selected_topics);
+  if (!topics) return running->done(topics.error());
+  running->report.selected_topics = *std::move(topics);
+  if (command.action == LinkAction::create || command.action == LinkAction::alter ||
+      command.action == LinkAction::reverse)
+    return follow(running);
+  plan(*link, command, control.progress(), running->report);
+  if (!command.is_executed) return running->done(running->report);
+  // A stop may be stored just before the permission to differ arrives.
+  if (command.is_repeated && command.action == LinkAction::resume && !command.accepts_differences)
+    return follow(running);
+  control.change(
+      [running](Link& stored) {
+        return edit(stored, running->command, running->control.progress(),
+                    running->control.context().loop().wall_now());
+      },
+      [running](const Status& status) {
+        if (!status) return running->done(status.error());
+        follow(running);
+      });
+}
+
+}  // namespace
+
+void run_mirror_command(LinkControl& control, const LinkCommand& command,
+                        Function<void(Result<LinksReport>)> done) {
+  const auto running =
+      std::make_shared<MirrorCommand>(MirrorCommand{control, command, std::move(done)});
+  const Duration age = control.context().loop().now() - control.polled_at();
+  if (command.is_repeated && age < Duration::seconds(1)) return on_progress_known(running);
+  control.poll({}, [running] { on_progress_known(running); });
+}
+
+}  // namespace quokka::links

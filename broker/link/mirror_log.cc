@@ -1,0 +1,153 @@
+#include "broker/link/mirror_log.h"
+
+#include <algorithm>
+#include <array>
+
+#include "broker/replica/partition_tier.h"
+#include "coord/view/cluster_view.h"
+#include "protocol/base/log.h"
+#include "protocol/records/producer_boundary.h"
+
+namespace quokka::links {
+namespace {
+
+Status append_to(Log& log, Bytes batches, WallTime now) {
+  const Result<AppendResult> appended = log.append_as_follower(batches, now);
+  return appended ? Status() : appended.error();
+}
+
+}  // namespace
+
+MirrorFacts facts_of(const Partition& replica) {
+  const PartitionLog& shared = *replica.log();
+  const StateLock lock(*shared.mutex);
+  const Log& log = *shared.log;
+  return {replica.role_state(shared),
+          log.config(),
+          log.log_start(),
+          std::max(log.log_start(), log.local().start_offset()),
+          log.high_watermark(),
+          log.log_end(),
+          log.producers().oldest_open_transaction().has_value(),
+          log.local().active().modified()};
+}
+
+Offset MirrorLog::raise_start(Offset offset) const {
+  if (!replica_->raise_log_start(epoch_, offset)) return {};
+  const MirrorFacts facts = facts_of(*replica_);
+  // Tiered storage deletes remote records only below an offset that was requested or has expired.
+  if (facts.config->remote_storage_enable)
+    PartitionTier(*replica_).update_record([&](TierRecord& record) {
+      record.requested_start = std::max(record.requested_start, std::min(offset, facts.log_start));
+    });
+  return facts.log_start;
+}
+
+Status MirrorLog::append(Offset from, Bytes batches, WallTime now) const {
+  return replica_->append_mirrored(epoch_, [&](Log& log) -> Status {
+    if (log.log_end() > from) return role_has_changed(replica_->name());
+    return append_to(log, batches, now);
+  });
+}
+
+Status MirrorLog::fill_up_to(Offset end, WallTime now) const {
+  const Offset last(end.value - 1);
+  return append(last, build_producer_boundary({}, last, epoch_, now.ms).batches, now);
+}
+
+Result<Seal> MirrorLog::seal(WallTime now) const {
+  Seal seal;
+  const TopicPartition& name = replica_->name();
+  const Status status = replica_->append_mirrored(epoch_, [&](Log& log) {
+    std::vector<UnendedTransaction> open;
+    for (const ProducerEntry& each : log.producers().entries()) {
+      if (each.open_transaction_start.value < 0) continue;
+      open.push_back({each.producer_id, each.producer_epoch, each.open_transaction_start, true,
+                      std::max(0, each.coordinator_epoch)});
+      seal.aborted.push_back(
+          {name.partition.value, each.producer_id.value, each.open_transaction_start.value});
+    }
+    seal.at = log.log_end();
+    const ProducerBoundary boundary = build_producer_boundary(open, seal.at, epoch_, now.ms);
+    seal.end = boundary.end;
+    return append_to(log, boundary.batches, now);
+  });
+  if (!status) return status.error();
+  for (const ForcedAbort& each : seal.aborted)
+    log_warn(
+        "Aborted the transaction of producer {} that began at offset {} of {}: the mirror is "
+        "promoted, and has not copied its outcome",
+        each.producer_id, each.first_offset, name);
+  return seal;
+}
+
+Result<std::optional<BatchPrint>> MirrorLog::print_at(Offset offset) const {
+  const PartitionLog& shared = *replica_->log();
+  const Result<ReadPlan> plan = [&] {
+    const StateLock lock(*shared.mutex);
+    return shared.log->reader().plan_read(
+        {.offset = offset, .end = shared.log->log_end(), .bytes_max = 1, .min_one_message = true});
+  }();
+  const Result<LogRead> read = plan ? plan->run() : plan.error();
+  if (!read) return read.error();
+  std::array<uint8_t, kBatchHeaderBytes> header{};
+  if (read->slice.length < std::ssize(header)) return std::optional<BatchPrint>();
+  if (const Status status = read_slice(read->slice, header); !status) return status.error();
+  return BatchView(header).is_v2() ? std::optional(print_of(header)) : std::nullopt;
+}
+
+Result<Offset> MirrorLog::plan_truncation(Offset offset) const {
+  const Partition::State state = replica_->state();
+  if (!state.is_leader || state.leader_epoch != epoch_) return role_has_changed(replica_->name());
+  // The controller grants the next leader epoch only while all replicas are online.
+  if (state.in_sync < state.replicas)
+    return Error{ErrorCode::NOT_ENOUGH_REPLICAS,
+                 "Its extra records can be set aside only while all its replicas are in sync."};
+  const PartitionLog& shared = *replica_->log();
+  const StateLock lock(*shared.mutex);
+  Log& log = *shared.log;
+  const std::optional<TierRecord>& tier = log.tiering().mark().record();
+  if (log.config()->remote_storage_enable &&
+      offset < std::max(log.local().active().base_offset(), tier ? tier->remote_end : Offset(0)))
+    return invalid_request(
+        "Its extra records may be in remote storage. Bring them back with `quokka remote recall`, "
+        "which ends the tiering of the topic, and run the command again.");
+  // Compaction may have removed earlier records in favor of those that go now.
+  const Offset compacted =
+      std::max(log.compaction().first_dirty().value_or(Offset(0)), log.compaction().purged().end());
+  return offset < compacted || offset <= log.log_start() ? Offset(0) : offset;
+}
+
+Status MirrorLog::set_aside(Offset offset, LogDirectories& directories, WallTime now) const {
+  const TopicPartition& name = replica_->name();
+  const PartitionLogPtr& shared = replica_->log();
+  const Result<Offset> cut = plan_truncation(offset);
+  if (!cut) return cut.error();
+  const MirrorFacts before = facts_of(*replica_);
+  const Result<std::string> path =
+      before.local_start < before.log_end
+          ? directories.logs().keep_records(shared, std::max(*cut, before.local_start))
+          : Result<std::string>("");
+  if (!path) return path.error();
+  if (!replica_->step_down(kNoLeader, epoch_.next())) return role_has_changed(name);
+  {
+    const auto pending = shared->health()->activity().compound.begin();
+    const MutexLock lock(*shared->mutex);
+    Log& log = *shared->log;
+    if (!replica_->role_state(*shared).is(RoleState::Role::none, epoch_) ||
+        log.log_end() != before.log_end)
+      return role_has_changed(name);
+    const Status status = *cut == Offset(0)
+                              ? log.truncation().truncate_fully_and_start_at(*cut, now)
+                              : log.truncation().truncate_to(*cut, now);
+    if (!status) return status;
+  }
+  if (!path->empty())
+    log_warn(
+        "Truncated the mirror {} from offset {} to {} on an operator's command, because it differs "
+        "from its source. The removed records are kept in {}. {}",
+        name, before.log_end, *cut, *path, kHowToReadStray);
+  return directories.upkeep().finish_truncation(shared);
+}
+
+}  // namespace quokka::links

@@ -1,0 +1,68 @@
+// The operations of a link on the log of a mirrored partition.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "broker/replica/partition.h"
+#include "coord/link/orders.h"
+#include "coord/link/source_batches.h"
+
+namespace quokka::links {
+
+// The state of a replica and its log, taken in one hold of the partition lock.
+struct MirrorFacts {
+  RoleState role;
+  LogConfigPtr config;
+  Offset log_start, local_start, high_watermark, log_end;
+  bool has_open_transactions = false;
+  WallTime modified;
+};
+MirrorFacts facts_of(const Partition& replica);
+
+struct Seal {
+  Offset at, end;  // of the producer boundary
+  std::vector<ForcedAbort> aborted;
+};
+
+// A view of a replica that this broker leads in one leader epoch. Its methods fail once that has
+// ended. Any thread may hold a copy.
+class MirrorLog {
+ public:
+  MirrorLog(PartitionPtr replica, LeaderEpoch epoch)
+      : replica_(std::move(replica)), epoch_(epoch) {}
+
+  const PartitionPtr& replica() const { return replica_; }
+  LeaderEpoch epoch() const { return epoch_; }
+
+  // Returns the log start offset, which does not pass the high watermark.
+  Offset raise_start(Offset offset) const;
+
+  // --- These must run as disk work (Loop::run_disk_work).
+  // The batches were fetched at `from`.
+  Status append(Offset from, Bytes batches, WallTime now) const;
+  // Makes the log end at `end`. Followers can only copy batches, so it appends a control batch
+  // just below, where the source has no record any more.
+  Status fill_up_to(Offset end, WallTime now) const;
+  // Aborts the open transactions and forgets all producers. Both clusters count producer ids from
+  // zero, so a new producer's batches could otherwise pass for duplicates.
+  Result<Seal> seal(WallTime now) const;
+
+  // --- These run on the pool.
+  // Returns the first batch that ends above `offset`.
+  Result<std::optional<BatchPrint>> print_at(Offset offset) const;
+  // Copies the records from `offset` on to a stray directory, and removes them. The replica stops
+  // leading before that, also if it then fails, and needs a new leader epoch: an epoch must never
+  // have two different records at one offset.
+  Status set_aside(Offset offset, LogDirectories& directories, WallTime now) const;
+
+ private:
+  // Returns the offset to which the log can be truncated, which may be lower.
+  Result<Offset> plan_truncation(Offset offset) const;
+
+  PartitionPtr replica_;
+  LeaderEpoch epoch_;
+};
+
+}  // namespace quokka::links

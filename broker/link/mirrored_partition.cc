@@ -1,0 +1,118 @@
+#include "broker/link/mirrored_partition.h"
+
+#include <algorithm>
+
+#include "protocol/base/log.h"
+
+namespace quokka::links {
+namespace {
+
+constexpr int64_t kUnreplicatedBytesMax = 64 << 20;
+// A leader change in the source causes errors for a moment.
+constexpr Duration kTransientFor = Duration::seconds(2);
+// With a tiny delete.retention.ms, no reader could keep up.
+constexpr Duration kOutdatedAfterMin = Duration::seconds(60);
+
+std::optional<Offset> fork_of(const Mirror& mirror, PartitionIndex partition) {
+  const auto index = static_cast<size_t>(partition.value);
+  if (mirror.state != MirrorState::reversing || index >= mirror.fork_offsets.size()) return {};
+  return Offset(mirror.fork_offsets[index]);
+}
+
+Duration unwritten_for(const MirrorFacts& facts, WallTime now) {
+  if (facts.log_end == Offset(0) || facts.modified.ms <= 0) return {};
+  return Duration::millis(std::max<int64_t>(0, now.ms - facts.modified.ms));
+}
+
+}  // namespace
+
+MirroredPartition::MirroredPartition(MirrorLog of, const Mirror& mirror, const MirrorFacts& facts,
+                                     Loop& loop)
+    : log(std::move(of)),
+      mirror_id(mirror.id),
+      attempt(mirror.attempt),
+      source{mirror.source_topic, log.replica()->name().partition},
+      source_topic_id(mirror.source_topic_id),
+      cursor(fork_of(mirror, source.partition)),
+      lag(loop.now(), unwritten_for(facts, loop.wall_now())),
+      log_end(facts.log_end),
+      followed_start(facts.log_start) {}
+
+void MirroredPartition::restart() {
+  ++round;
+  cursor.check_again();
+}
+
+void MirroredPartition::fail(const Error& error, MonoTime now) {
+  restart();
+  route.reset();
+  retry_at = now + backoff_.next_delay();
+  if (!problem_) failing_since_ = now;
+  problem_ = error;
+  if (now - failing_since_ > kTransientFor)
+    log_warn_every(Duration::seconds(30), "Cannot mirror {}, and retrying: {}",
+                   log.replica()->name(), error.message);
+}
+
+void MirroredPartition::on_progress() {
+  problem_.reset();
+  backoff_.reset();
+}
+
+void MirroredPartition::on_source_offsets(Offset start, Offset end, MonoTime now) {
+  if (start.value >= 0) source_start = start;
+  lag.on_source_end(end, position(), now);
+}
+
+void MirroredPartition::on_appended(const MirrorFacts& facts, int64_t bytes) {
+  log_end = facts.log_end;
+  lag.on_position(position());
+  if (facts.high_watermark >= awaited_end_) {
+    awaited_end_ = log_end;
+    unreplicated_bytes_ = 0;
+  }
+  unreplicated_bytes_ += bytes;
+}
+
+bool MirroredPartition::awaits_followers() {
+  if (unreplicated_bytes_ > kUnreplicatedBytesMax) on_appended(facts_of(*log.replica()), 0);
+  return unreplicated_bytes_ > kUnreplicatedBytesMax;
+}
+
+bool MirroredPartition::is_outdated(const LogConfig& config, MonoTime now) const {
+  const Duration limit = std::max(kOutdatedAfterMin, Duration::millis(config.delete_retention_ms));
+  return config.cleanup_compact && log_end > Offset(0) && lag.behind(now) > limit;
+}
+
+PartitionProgress MirroredPartition::progress(MonoTime now) const {
+  using Step = MirrorCursor::Step;
+  PartitionProgress told{source.partition.value, log.epoch().value};
+  told.high_watermark = facts_of(*log.replica()).high_watermark.value;
+  lag.describe(now, told);
+  const auto in = [&told](PartitionPhase phase, std::string why = "") {
+    told.phase = phase;
+    told.problem = std::move(why);
+    return told;
+  };
+  if (seal) {
+    told.sealed_at = seal->at.value;
+    told.aborted = seal->aborted;
+    return in(told.high_watermark >= seal->end.value ? PartitionPhase::sealed
+                                                     : PartitionPhase::sealing);
+  }
+  if (cursor.step() == Step::stopped) return in(PartitionPhase::stopped, cursor.reason());
+  if (!stored_stop.empty()) return in(PartitionPhase::stopped, stored_stop);
+  const bool is_lasting = problem_ && now - failing_since_ > kTransientFor;
+  if (!is_wanted) return in(PartitionPhase::idle, problem_ ? problem_->message : "");
+  if (is_lasting) {
+    const bool is_gone = problem_->code == kSourceReplaced || problem_->code == kSourceTopicGone ||
+                         problem_->code == ErrorCode::OFFSET_OUT_OF_RANGE;
+    return in(is_gone ? PartitionPhase::detached : PartitionPhase::stalled, problem_->message);
+  }
+  if (cursor.step() != Step::copy) return in(PartitionPhase::checking);
+  if (unreplicated_bytes_ > kUnreplicatedBytesMax && told.silent_ms > 0)
+    return in(PartitionPhase::stalled, "Its replicas in this cluster do not commit its records.");
+  return in(PartitionPhase::copying);
+}
+
+}  // namespace quokka::links

@@ -1,0 +1,206 @@
+#include "broker/link/promoter.h"
+
+#include <utility>
+
+#include "coord/causes/problem.h"
+#include "coord/link/topic_selection.h"
+
+namespace quokka::links {
+namespace {
+
+constexpr Duration kProofLifetime = Duration::seconds(60);
+
+Error unproven(const Error& cause) {
+  return invalid_request(cause.message +
+                         " `promote` needs the source to prove that nothing is missing. If the "
+                         "source is lost, use `quokka link failover`.");
+}
+
+Status take_offsets(const ListedOffsets& listed, SourceOffsets& into) {
+  for (const auto& [partition, offset] : listed) {
+    if (!offset) return offset.error();
+    into[partition] = *offset;
+  }
+  return {};
+}
+
+// A leader change in the source is over in a moment.
+bool is_transient(ErrorCode code) {
+  return code == ErrorCode::NOT_LEADER_OR_FOLLOWER || code == ErrorCode::FENCED_LEADER_EPOCH ||
+         code == ErrorCode::UNKNOWN_LEADER_EPOCH || code == ErrorCode::OFFSET_NOT_AVAILABLE;
+}
+
+}  // namespace
+
+void Promoter::run(const LinkCommand& command, Reported done) {
+  const MonoTime now = control_.context().loop().now();
+  std::erase_if(proofs_,
+                [now](const auto& each) { return now - each.second->used_at > kProofLifetime; });
+  std::shared_ptr<Proof> proof = command.is_executed ? proofs_[command.selected_topics] : nullptr;
+  if (!proof || !command.is_repeated) proof = std::make_shared<Proof>();
+  if (command.is_executed) proofs_[command.selected_topics] = proof;
+  proof->used_at = now;
+  const auto attempt = std::make_shared<Attempt>(Attempt{command, proof, std::move(done)});
+  if (!select(attempt)) return;
+  syncs_.topics([this, attempt](const Status& synced) {
+    if (!select(attempt)) return;
+    read_ends(attempt, [this, attempt, synced](const Status& read) {
+      if (is_transient(read.code())) {
+        attempt->report.waits_for = read.error().message;
+        return attempt->done(attempt->report);
+      }
+      if (!read) return attempt->done(unproven(read.error()));
+      // A topic or partition that could not be created would be missing.
+      if (!synced && attempt->command.selected_topics.empty())
+        return attempt->done(invalid_request(synced.error().message));
+      control_.poll({}, [this, attempt] { judge(attempt); });
+    });
+  });
+}
+
+bool Promoter::select(const AttemptPtr& attempt) {
+  attempt->link = control_.link();
+  const auto selected = select_mirrors(*attempt->link, attempt->command.selected_topics);
+  if (!selected) {
+    attempt->done(selected.error());
+    return false;
+  }
+  attempt->report.selected_topics = *selected;
+  attempt->topics.clear();
+  for (const std::string& topic : *selected)
+    if (attempt->link->mirrors.at(topic).state < MirrorState::promoting)
+      attempt->topics.push_back(topic);
+  const bool may_gain_topics =
+      attempt->command.selected_topics.empty() && attempt->link->state <= LinkState::paused;
+  if (!attempt->topics.empty() || may_gain_topics) return true;
+  await_writable(attempt);
+  return false;
+}
+
+void Promoter::read_ends(const AttemptPtr& attempt, Function<void(Status)> done) {
+  std::vector<std::string> sources;
+  for (const std::string& topic : attempt->topics)
+    sources.push_back(attempt->link->mirrors.at(topic).source_topic);
+  SourceClient& source = control_.source();
+  source.describe_everywhere({sources}, [&source, attempt, done = std::move(done)](
+                                            Result<SourceCluster> cluster) mutable {
+    if (!cluster) return done(cluster.error());
+    SourceEnds& ends = attempt->source;
+    ends = {*std::move(cluster), {}, {}};
+    auto partitions = source_partitions(*attempt->link, attempt->topics, ends.cluster);
+    if (!partitions) return done(partitions.error());
+    auto on_stable = [&source, attempt, all = *partitions,
+                      done = std::move(done)](const ListedOffsets& stable) mutable {
+      if (Status status = take_offsets(stable, attempt->source.stable_ends); !status)
+        return done(std::move(status));
+      source.list_offsets(attempt->source.cluster, all, OffsetKind::log_end,
+                          [attempt, done = std::move(done)](const ListedOffsets& listed) mutable {
+                            done(take_offsets(listed, attempt->source.log_ends));
+                          });
+    };
+    source.list_offsets(ends.cluster, *partitions, OffsetKind::last_stable, std::move(on_stable));
+  });
+}
+
+void Promoter::judge(const AttemptPtr& attempt) {
+  Proof& proof = *attempt->proof;
+  LinksReport& report = attempt->report;
+  const Status quiet = check_source_is_quiet(attempt->source, proof.ends);
+  const Result<std::string> missing =
+      find_missing_records(*attempt->link, attempt->topics, attempt->source, control_.progress());
+  if (!missing) return attempt->done(missing.error());
+  report.warnings = syncs_.warnings(attempt->topics);
+  report.steps = {
+      "Check that the source is no longer written to, and that the mirrors have all its records.",
+      "Copy the configs and group offsets for the last time.",
+      "Make these topics writable: " + list_text(attempt->topics) + "."};
+  if (!attempt->command.is_executed) {
+    if (!quiet) report.warnings.push_back(quiet.error().message);
+    if (!missing->empty()) report.warnings.push_back(*missing);
+    return attempt->done(report);
+  }
+  if (!quiet) return attempt->done(quiet.error());
+  const MonoTime now = control_.context().loop().now();
+  // A partition that is new to the proof must be quiet too.
+  if (!proof.quiet_since || proof.ends != attempt->source.log_ends) {
+    proof = {attempt->source.log_ends, now, false, {}, {}, now};
+  }
+  report.waits_for = *missing;
+  if (report.waits_for.empty() && now - proof.quiet_since.value_or(now) < kQuietPeriod)
+    report.waits_for = "The source must stay unchanged for a few seconds.";
+  if (!report.waits_for.empty()) return attempt->done(report);
+  // The ends are read once more after the offsets, so that the promotion follows them closely.
+  if (proof.has_copied_offsets) return begin(attempt);
+  syncs_.last([attempt](const Status& status) {
+    attempt->proof->has_copied_offsets = status.ok();
+    attempt->report.waits_for = "The configs and group offsets are being copied." +
+                                (status ? "" : " " + status.error().message);
+    attempt->done(attempt->report);
+  });
+}
+
+void Promoter::begin(const AttemptPtr& attempt) {
+  attempt->proof->warnings = attempt->report.warnings;
+  attempt->proof->promoted = attempt->topics;
+  auto promote = [this, attempt](Link& link) -> Status {
+    for (const std::string& topic : attempt->topics) {
+      const auto found = link.mirrors.find(topic);
+      const Mirror& proven = attempt->link->mirrors.at(topic);
+      if (found == link.mirrors.end() || found->second.id != proven.id ||
+          found->second.partition_count != proven.partition_count)
+        return Error{ErrorCode::REQUEST_TIMED_OUT, "The link has changed during the check."};
+    }
+    begin_promotion(link, attempt->topics, false, control_.progress(),
+                    control_.context().loop().wall_now());
+    const auto is_over = [](const auto& each) {
+      return each.second.state >= MirrorState::promoting;
+    };
+    if (attempt->command.selected_topics.empty() && link.state <= LinkState::paused &&
+        std::ranges::all_of(link.mirrors, is_over))
+      link.state = LinkState::ended;
+    return {};
+  };
+  control_.change(std::move(promote), [this, attempt](const Status& status) {
+    if (!status) return attempt->done(status.error());
+    control_.poll({}, [this, attempt] { await_writable(attempt); });
+  });
+}
+
+void Promoter::await_writable(const AttemptPtr& attempt) {
+  control_.poll({}, [this, attempt] {
+    LinksReport& report = attempt->report;
+    attempt->link = control_.link();
+    report.warnings = attempt->proof->warnings;
+    report.waits_for = why_not_writable(*attempt->link, report.selected_topics, control_.progress(),
+                                        *control_.context().view().get());
+    if (!report.waits_for.empty()) return attempt->done(report);
+    check_source_afterwards(attempt);
+  });
+}
+
+// Nothing can keep a producer from writing to the source right after the proof.
+void Promoter::check_source_afterwards(const AttemptPtr& attempt) {
+  attempt->topics = attempt->proof->promoted;
+  std::erase_if(attempt->topics,
+                [&](const std::string& topic) { return !attempt->link->mirrors.contains(topic); });
+  if (attempt->topics.empty()) return attempt->done(attempt->report);
+  read_ends(attempt, [attempt](const Status& read) {
+    if (!read) {
+      attempt->report.warnings.push_back(
+          "The source could not be checked again after the promotion. " + read.error().message);
+      return attempt->done(attempt->report);
+    }
+    for (const auto& [partition, end] : attempt->source.log_ends) {
+      const auto proven = attempt->proof->ends.find(partition);
+      if (proven != attempt->proof->ends.end() && proven->second != end)
+        return attempt->done(invalid_request(fmt::format(
+            "The topics are writable, but a producer wrote to the source during the promotion. "
+            "This cluster lacks offsets {} to {} of its partition {}, and perhaps others. Stop "
+            "that producer, and copy those records with a consumer.",
+            proven->second.value, end.value - 1, partition.str())));
+    }
+    attempt->done(attempt->report);
+  });
+}
+
+}  // namespace quokka::links

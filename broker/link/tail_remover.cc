@@ -1,0 +1,42 @@
+#include "broker/link/tail_remover.h"
+
+#include <utility>
+
+#include "broker/peers/leader_epoch_requester.h"
+#include "broker/replica/replica_table.h"
+
+namespace quokka::links {
+
+void TailRemover::remove(MirrorLog log, Offset from, Function<void(Status)> done) {
+  auto finish = scope_.bind([this, log, done = std::move(done)](Status status) mutable {
+    unled_.push_back(log);
+    timer_.call_after(Duration(), [this] { request_epochs(); });
+    done(std::move(status));
+  });
+  copies_.run([&loop = scope_.loop(), &directories = context_.services().get<LogDirectories>(),
+               is_stopping = is_stopping_, log, from, finish = std::move(finish)]() mutable {
+    if (*is_stopping) return;
+    loop.post([status = log.set_aside(from, directories, loop.wall_now()),
+               finish = std::move(finish)]() mutable { finish(std::move(status)); });
+  });
+}
+
+void TailRemover::request_epochs() {
+  const Services& services = context_.services();
+  std::erase_if(unled_, [&](const MirrorLog& log) {
+    const TopicPartition& name = log.replica()->name();
+    return services.get<ReplicaTable>().find(name.topic, name.partition) != log.replica() ||
+           !facts_of(*log.replica()).role.is(RoleState::Role::none, log.epoch());
+  });
+  for (const MirrorLog& log : unled_)
+    services.get<LeaderEpochRequester>().request(log.replica()->name(), log.epoch(), log.epoch());
+  if (!unled_.empty()) timer_.call_after(Duration::seconds(1), [this] { request_epochs(); });
+}
+
+void TailRemover::stop(Task done) {
+  *is_stopping_ = true;
+  scope_.close();
+  copies_.run(std::move(done));
+}
+
+}  // namespace quokka::links

@@ -1,0 +1,31 @@
+// The changes that an operator's commands make to a stored link. PURE.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "coord/link/command.h"
+#include "coord/view/cluster_view.h"
+
+namespace quokka::links {
+
+Status check_link_name(const std::string& link_name);
+
+// Sets the options in `changes`, and checks all of them. It does not touch the security configs.
+Status change_options(LinkOptions& options, const LinkChanges& changes);
+// Returns a sentence for each option that differs.
+std::vector<std::string> describe_changes(const LinkOptions& before, const LinkOptions& after);
+
+// `is_whole_link` is true if the command selects no topics.
+void pause_mirrors(Link& link, const std::vector<std::string>& topics, bool is_whole_link);
+// Also forgets the stops of these mirrors, so that their leaders compare the logs again.
+Status resume_mirrors(Link& link, const std::vector<std::string>& topics, bool is_whole_link);
+
+// Makes the topics of this cluster mirrors again that `forward`, a link of the other cluster, has
+// promoted. `selectors` are as in LinkCommand. Returns the names of all selected topics, including
+// those that are mirrors already. The new mirrors have no id yet.
+Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& forward,
+                                                 const std::vector<std::string>& selectors,
+                                                 const ClusterView& view);
+
+}  // namespace quokka::links

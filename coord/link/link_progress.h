@@ -1,0 +1,50 @@
+// What the brokers have reported about a link, and the changes of its mirrors that follow. PURE.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "coord/link/link.h"
+#include "coord/link/orders.h"
+#include "coord/view/cluster_view.h"
+#include "protocol/base/time.h"
+
+namespace quokka::links {
+
+// The results of one round of orders.
+class LinkProgress {
+ public:
+  void add(BrokerId broker, const OrderResults& results);
+  void add_silent(BrokerId broker, std::string why) { silent_[broker] = std::move(why); }
+  // Keeps what a new leader cannot know: the last known lag, and an earlier producer boundary.
+  void inherit(const LinkProgress& earlier, Duration age);
+
+  // nullptr if no broker has reported the partition for the mirror's current attempt.
+  const PartitionProgress* find(const Mirror& mirror, int32_t partition) const;
+  bool is_known_promoted(const Mirror& mirror) const { return promoted_.contains(mirror.id); }
+  bool has_revision(BrokerId broker, int64_t revision) const;
+  // The brokers that have not responded, with the reasons.
+  const std::map<BrokerId, std::string>& silent() const { return silent_; }
+
+ private:
+  // By the id and attempt of the mirror.
+  std::map<std::pair<Uuid, int32_t>, std::map<int32_t, PartitionProgress>> partitions_;
+  std::map<BrokerId, int64_t> revisions_;
+  std::map<BrokerId, std::string> silent_;
+  std::set<Uuid> promoted_;
+};
+
+// Stores stops, and ends the reversals and promotions whose partitions are all ready.
+void advance_mirrors(Link& link, const LinkProgress& progress);
+
+// Ends the fetching of these mirrors, and notes their last known lag.
+void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is_failover,
+                     const LinkProgress& progress, WallTime now);
+
+// Returns why one of the topics does not take writes yet, or "" if all do.
+std::string why_not_writable(const Link& link, const std::vector<std::string>& topics,
+                             const LinkProgress& progress, const ClusterView& view);
+
+}  // namespace quokka::links

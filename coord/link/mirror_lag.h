@@ -1,0 +1,65 @@
+// Measures how far one mirrored partition is behind its source. PURE.
+#pragma once
+
+#include <algorithm>
+
+#include "coord/link/orders.h"
+#include "protocol/base/ids.h"
+#include "protocol/base/time.h"
+
+namespace quokka::links {
+
+// The lag in time is the age of the newest state of the source that the mirror has completely. It
+// does not depend on the timestamps of records, and it grows while the source is silent.
+class MirrorLag {
+ public:
+  // A fetch of an idle partition waits for half a second, which is no lag.
+  static constexpr Duration kSilenceMax = Duration::seconds(3);
+
+  // A new leader only knows when its log was last written.
+  MirrorLag(MonoTime now, Duration unwritten_for)
+      : seen_at_(now), complete_at_(now - unwritten_for) {}
+
+  // `position` is the offset of the mirror's next record.
+  void on_source_end(Offset source_end, Offset position, MonoTime now) {
+    source_end_ = source_end;
+    seen_at_ = now;
+    if (goal_.value < 0) {
+      goal_ = source_end;
+      goal_seen_at_ = now;
+    }
+    on_position(position);
+  }
+  // The source's end was still the same at that time.
+  void on_unchanged(Offset position, MonoTime at) {
+    if (source_end_.value >= 0 && at > seen_at_) on_source_end(source_end_, position, at);
+  }
+  void on_position(Offset position) {
+    position_ = position;
+    if (goal_.value < 0 || position < goal_) return;
+    const bool is_complete = position >= source_end_;
+    complete_at_ = is_complete ? seen_at_ : goal_seen_at_;
+    goal_ = is_complete ? Offset() : source_end_;
+    goal_seen_at_ = seen_at_;
+  }
+
+  Duration behind(MonoTime now) const { return now - complete_at_; }
+  void describe(MonoTime now, PartitionProgress& progress) const {
+    const bool is_known = source_end_.value >= 0;
+    progress.source_end = source_end_.value;
+    progress.lag_records = is_known ? std::max<int64_t>(0, source_end_ - position_) : -1;
+    const bool is_silent = now - seen_at_ > kSilenceMax;
+    progress.silent_ms = is_silent ? (now - seen_at_).to_millis() : 0;
+    // Until the first response, the log's last write says nothing about an idle partition.
+    const Duration lag = is_known ? behind(now) : now - seen_at_;
+    progress.lag_ms = progress.lag_records > 0 || is_silent ? lag.to_millis() : 0;
+  }
+
+ private:
+  Offset source_end_, position_;
+  MonoTime seen_at_, complete_at_;
+  Offset goal_;  // the oldest noted end of the source that the mirror has not reached, or -1
+  MonoTime goal_seen_at_;
+};
+
+}  // namespace quokka::links

@@ -1,0 +1,88 @@
+// What the controller tells a broker about one link, and what the broker reports back. PURE.
+//
+// Everything that removes records or ends producers travels here instead of in ZooKeeper, so that
+// a restored backup cannot repeat it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "coord/link/link.h"
+
+namespace quokka::links {
+
+// Ends the mirrored part of a topic's partitions with a producer boundary.
+struct SealOrder {
+  Uuid mirror{};
+  // By partition. Only the leader in that epoch obeys, because a later one may have records of
+  // clients in its log.
+  std::vector<int32_t> leader_epochs{};
+};
+
+struct CopiedOffset {
+  std::string topic{};  // the name in the destination cluster
+  int32_t partition = 0;
+  int64_t offset = -1;
+  std::string metadata{};
+  int64_t previous = -1;  // the offset that the link has copied before, or -1
+};
+
+struct CopiedGroup {
+  std::string group{};
+  std::vector<CopiedOffset> offsets{};
+};
+
+struct LinkOrders {
+  std::string link{};
+  int64_t revision = 0;  // A broker with an older one reads the link again first.
+  bool wants_progress = false;
+  std::vector<SealOrder> seals{};
+  std::vector<Uuid> realigned{};      // mirrors that may set records aside for a few seconds
+  std::vector<CopiedGroup> groups{};  // that this broker coordinates
+  std::optional<Link> candidate{};    // The broker tests its connection to this link's source.
+};
+
+enum class PartitionPhase {
+  checking,  // The leader compares its log with the source's.
+  copying,
+  idle,      // The mirror is paused, or its fetching has ended.
+  stalled,   // A request has failed, and the leader retries.
+  detached,  // The source lacks the topic or some of the mirror's records. The leader retries.
+  stopped,   // Only `resume` ends this phase.
+  sealing,
+  sealed,
+};
+
+struct PartitionProgress {
+  int32_t partition = 0;
+  int32_t leader_epoch = -1;
+  PartitionPhase phase = PartitionPhase::checking;
+  int64_t high_watermark = 0;
+  int64_t source_end = -1;  // the source's high watermark as last seen, or -1
+  int64_t lag_records = -1;
+  int64_t lag_ms = 0;     // since the mirror last had all records of the source
+  int64_t silent_ms = 0;  // since the source's last response
+  std::string problem{};
+  int64_t sealed_at = -1;  // the offset at which the producer boundary begins
+  std::vector<ForcedAbort> aborted{};
+};
+
+struct MirrorProgress {
+  Uuid mirror{};
+  int32_t attempt = 0;
+  std::vector<PartitionProgress> partitions{};  // that the broker leads
+};
+
+struct OrderResults {
+  int64_t revision = 0;  // of the link that is in effect on the broker, or 0 if there is none
+  std::vector<MirrorProgress> mirrors{};
+  // Mirrors that the broker knows to be promoted, although ZooKeeper says otherwise.
+  std::vector<Uuid> promoted{};
+  // Indexes in LinkOrders::groups. A kept group is in use here, and has offsets that differ.
+  std::vector<int32_t> kept_groups{}, failed_groups{};
+  std::string connection_error{};  // of the candidate
+};
+
+}  // namespace quokka::links

@@ -1,0 +1,77 @@
+#include "coord/link/promotion_proof.h"
+
+#include <fmt/core.h>
+
+namespace quokka::links {
+
+Result<std::vector<TopicPartition>> source_partitions(const Link& link,
+                                                      const std::vector<std::string>& topics,
+                                                      const SourceCluster& source) {
+  std::vector<TopicPartition> partitions;
+  for (const std::string& topic : topics) {
+    const Mirror& mirror = link.mirrors.at(topic);
+    const Result<const SourceTopic*> found = find_source_topic(source, mirror);
+    if (!found) return found.error();
+    for (size_t index = 0; index < (*found)->leaders.size(); ++index)
+      partitions.push_back({mirror.source_topic, PartitionIndex(static_cast<int32_t>(index))});
+  }
+  return partitions;
+}
+
+Status check_source_is_quiet(const SourceEnds& now, const SourceOffsets& earlier) {
+  for (const auto& [partition, end] : now.log_ends) {
+    const auto before = earlier.find(partition);
+    if (before != earlier.end() && before->second != end)
+      return invalid_request(fmt::format(
+          "The source is still written to: partition {} has grown from offset {} to {}. Stop its "
+          "producers and run the command again.",
+          partition.str(), before->second.value, end.value));
+  }
+  for (const auto& [partition, end] : now.log_ends) {
+    const Offset stable = now.stable_ends.at(partition);
+    if (stable < end)
+      return invalid_request(fmt::format(
+          "The source is still written to: partition {} has an open transaction or unreplicated "
+          "records from offset {} on. Stop its producers, wait until their transactions have "
+          "ended, and run the command again.",
+          partition.str(), stable.value));
+  }
+  return {};
+}
+
+Result<std::string> find_missing_records(const Link& link, const std::vector<std::string>& topics,
+                                         const SourceEnds& source, const LinkProgress& progress) {
+  std::string obstacle;
+  int64_t missing = 0;
+  for (const std::string& topic : topics) {
+    const Mirror& mirror = link.mirrors.at(topic);
+    if (mirror.is_paused || link.state == LinkState::paused)
+      return invalid_request(
+          fmt::format("The mirror {} is paused. Run `quokka link resume` first.", topic));
+    const auto count =
+        static_cast<int32_t>(source.cluster.topics.at(mirror.source_topic).leaders.size());
+    for (int32_t index = 0; index < count; ++index) {
+      const PartitionProgress* local = progress.find(mirror, index);
+      const Offset end = source.log_ends.at({mirror.source_topic, PartitionIndex(index)});
+      if (local == nullptr) {
+        obstacle = fmt::format("Partition {}-{} has no leader that responds.", topic, index);
+        continue;
+      }
+      const bool is_detached =
+          local->phase == PartitionPhase::detached && local->high_watermark > end.value;
+      if (local->phase == PartitionPhase::stopped || is_detached)
+        return invalid_request(fmt::format(
+            "Partition {}-{} does not equal the source. {} To make it writable as it is, use "
+            "`quokka link failover`.",
+            topic, index, local->problem));
+      if (local->phase != PartitionPhase::copying || local->high_watermark > end.value)
+        obstacle = fmt::format("Partition {}-{} has not been compared with the source yet. {}",
+                               topic, index, local->problem);
+      missing += std::max<int64_t>(0, end.value - local->high_watermark);
+    }
+  }
+  if (!obstacle.empty() || missing == 0) return obstacle;
+  return fmt::format("The mirrors lack {} records of the source.", missing);
+}
+
+}  // namespace quokka::links

@@ -1,0 +1,115 @@
+#include "coord/link/topic_selection.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "protocol/base/topic_name.h"
+
+namespace quokka::links {
+namespace {
+
+// Two topics collide if their names differ only in '.' and '_'.
+std::string collision_key(std::string topic) {
+  std::ranges::replace(topic, '.', '_');
+  return topic;
+}
+
+std::map<std::string, std::string> taken_names(const ClusterView& view, const LinkTable& links) {
+  std::map<std::string, std::string> taken;
+  for (const auto& [link_name, link] : links)
+    for (const auto& [topic, mirror] : link->mirrors)
+      taken.emplace(collision_key(topic), topic + " of link " + link_name);
+  view.for_each_topic(
+      [&](const TopicView& topic) { taken.emplace(collision_key(topic.name), topic.name); });
+  return taken;
+}
+
+}  // namespace
+
+Result<NamePatterns> NamePatterns::compile(const std::vector<std::string>& expressions,
+                                           const char* option) {
+  if (expressions.size() > kCountMax)
+    return invalid_request(fmt::format("{} may be given at most {} times.", option, kCountMax));
+  NamePatterns compiled;
+  for (const std::string& expression : expressions) {
+    Result<Re2Pattern> pattern = Re2Pattern::compile(expression);
+    if (!pattern)
+      return invalid_request(
+          fmt::format("{} '{}' is not a valid regular expression ({}). Write '.*' for any text.",
+                      option, expression, pattern.error().message));
+    compiled.patterns_.push_back(*std::move(pattern));
+  }
+  return compiled;
+}
+
+bool NamePatterns::matches(std::string_view text) const {
+  return std::ranges::any_of(patterns_, [&](const Re2Pattern& each) { return each.matches(text); });
+}
+
+Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& source,
+                                    const std::set<std::string>& echoes, const ClusterView& view,
+                                    const LinkTable& links) {
+  const LinkOptions& options = link.options;
+  const Result<NamePatterns> included = NamePatterns::compile(options.topics, "--topic");
+  if (!included) return included.error();
+  const auto excluded = NamePatterns::compile(options.excluded_topics, "--exclude-topic");
+  if (!excluded) return excluded.error();
+  NewMirrors found;
+  std::optional<std::map<std::string, std::string>> taken;
+  for (const auto& [source_name, topic] : source.topics) {
+    if (topic.error != ErrorCode::NONE || topic.leaders.empty() || echoes.contains(source_name) ||
+        !source_name.starts_with(options.source_prefix))
+      continue;
+    const std::string bare = source_name.substr(options.source_prefix.size());
+    const std::string local = options.prefix + bare;
+    if (bare.starts_with("__") || link.mirrors.contains(local) || !included->matches(bare) ||
+        excluded->matches(bare))
+      continue;
+    if (!is_valid_topic_name(local)) {
+      found.clashes.push_back(
+          fmt::format("Topic {} cannot be mirrored, because {} is not a valid topic name.",
+                      source_name, local));
+      continue;
+    }
+    if (!taken) taken = taken_names(view, links);
+    if (const auto [other, is_free] = taken->emplace(collision_key(local), local); !is_free) {
+      found.clashes.push_back(
+          fmt::format("Topic {} cannot be mirrored, because this cluster already has topic {}.",
+                      source_name, other->second));
+      continue;
+    }
+    found.mirrors[local] = {.source_topic = source_name,
+                            .source_topic_id = topic.id,
+                            .partition_count = static_cast<int32_t>(topic.leaders.size())};
+  }
+  return found;
+}
+
+Result<std::vector<std::string>> select_mirrors(const Link& link,
+                                                const std::vector<std::string>& selectors) {
+  std::set<std::string> selected;
+  for (const std::string& selector : selectors) {
+    if (link.mirrors.contains(selector)) {
+      selected.insert(selector);
+      continue;
+    }
+    const Result<NamePatterns> pattern = NamePatterns::compile({selector}, "--topic");
+    if (!pattern) return pattern.error();
+    bool has_match = false;
+    for (const auto& [topic, mirror] : link.mirrors) {
+      if (!pattern->matches(topic)) continue;
+      has_match = true;
+      selected.insert(topic);
+    }
+    if (!has_match)
+      return invalid_request(fmt::format(
+          "--topic '{}' matches no topic of link {}. `quokka link status` lists its topics.",
+          selector, link.name));
+  }
+  if (selectors.empty())
+    for (const auto& [topic, mirror] : link.mirrors) selected.insert(topic);
+  return std::vector(selected.begin(), selected.end());
+}
+
+}  // namespace quokka::links

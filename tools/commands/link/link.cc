@@ -1,0 +1,128 @@
+// link: creates, follows and ends the links through which this cluster mirrors other clusters.
+#include <iostream>
+
+#include "coord/link/link_json.h"
+#include "protocol/base/text_parts.h"
+#include "protocol/base/unit_text.h"
+#include "protocol/base/untrusted_text.h"
+#include "tools/cli/client_tool.h"
+#include "tools/cli/tool_properties.h"
+#include "tools/commands/link/link_client.h"
+#include "tools/commands/link/link_options.h"
+#include "tools/commands/link/link_text.h"
+#include "tools/commands/link/source_config.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace cluster_link_tool {
+namespace {
+
+using links::LinkCommand;
+using links::LinksReport;
+
+constexpr Duration kRepeatInterval = Duration::millis(250), kLineInterval = Duration::seconds(2);
+// Without --wait, a command says what it waits for only after this time.
+constexpr Duration kSilentFor = Duration::seconds(10);
+
+Status show_status(const LinkInvocation& invocation, BlockingClient& client) {
+  using Detail = links::LinkQuery::Detail;
+  const Result<LinksReport> report = query_links(
+      client, {invocation.name, invocation.lists_partitions ? Detail::partitions : Detail::topics});
+  if (!report) return report.error();
+  std::cout << (invocation.prints_json ? json_of(*report) + "\n"
+                                       : link_status_text(*report, invocation.lists_partitions));
+  return {};
+}
+
+Status add_security(const Options& options, LinkCommand& command) {
+  if (!options.has("source-config")) return {};
+  const Result<Properties> properties = client_properties_of(options, "source-config", "");
+  if (!properties) return properties.error();
+  Result<SourceConfigFile> file = source_security_of(*properties);
+  if (!file) return Error{file.code(), "--source-config: " + file.error().message};
+  if (!file->ignored_keys.empty())
+    warn("A link does not use these keys of --source-config: " + joined(file->ignored_keys, ", "));
+  command.changes.security = std::move(file->security);
+  return {};
+}
+
+// Repeats the command until it is complete.
+Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand command,
+                             LinksReport report, BlockingClient& client) {
+  const MonoTime began = client.now();
+  MonoTime next_line = invocation.shows_progress ? began : began + kSilentFor;
+  std::string shown;
+  command.is_repeated = true;
+  command.changes = {};
+  while (!report.waits_for.empty()) {
+    if (invocation.timeout && client.now() - began > *invocation.timeout)
+      return Error{ErrorCode::REQUEST_TIMED_OUT, "The command is not complete after " +
+                                                     duration_text(*invocation.timeout) + ". " +
+                                                     report.waits_for + " Run it again to go on."};
+    if (client.now() >= next_line && report.waits_for != shown) {
+      shown = report.waits_for;
+      next_line = client.now() + kLineInterval;
+      (invocation.prints_json ? std::cerr : std::cout)
+          << "Waiting. " << escape_controls(trimmed(shown)) << "\n"
+          << std::flush;
+    }
+    client.pause(kRepeatInterval);
+    Result<LinksReport> next = command_link(client, command);
+    if (!next) return next;
+    report = *std::move(next);
+  }
+  return report;
+}
+
+Status run_command(const LinkInvocation& invocation, const LinkCommand& command,
+                   BlockingClient& client) {
+  const Result<LinksReport> first = command_link(client, command);
+  if (!first) return first.error();
+  if (!invocation.prints_json) std::cout << link_plan_text(*first) << std::flush;
+  Result<LinksReport> last =
+      invocation.waits ? complete(invocation, command, *first, client) : first;
+  if (!last) return last.error();
+  if (invocation.prints_json) {
+    last->steps = first->steps;
+    std::cout << json_of(*last) << "\n";
+  }
+  std::ostream& notes = invocation.prints_json ? std::cerr : std::cout;
+  for (const std::string& warning : last->warnings)
+    if (std::ranges::count(first->warnings, warning) == 0) warn(warning);
+  if (!command.is_executed)
+    notes << "\nNothing has been changed. To make this change, add --execute.\n";
+  else if (!invocation.waits)
+    notes << "\nThe change is stored. `quokka link status` shows its progress.\n";
+  else if (!invocation.prints_json)
+    notes << "\n" << link_result_text(command, *last);
+  return {};
+}
+
+Status run(const std::string& verb, const Options& options, BlockingClient& client) {
+  const Result<LinkInvocation> invocation = link_invocation(verb, options);
+  if (!invocation) return invocation.error();
+  if (!invocation->command) return show_status(*invocation, client);
+  LinkCommand command = invocation->command.value_or(LinkCommand());
+  if (Status read = add_security(options, command); !read) return read;
+  return run_command(*invocation, command, client);
+}
+
+}  // namespace
+}  // namespace cluster_link_tool
+
+int cluster_link(const std::vector<std::string>& arguments) {
+  const ToolUsage usage = link_usage();
+  std::vector<std::string> rest = arguments;
+  const std::string verb = take_command(rest, usage);
+  // The checks of the options depend on the command word, so they run before the client starts.
+  Options options;
+  if (const std::optional<int> code = take_options(usage, rest, no_mistake, options)) return *code;
+  if (const Result<LinkInvocation> checked = link_invocation(verb, options); !checked)
+    return refuse_usage(usage, checked.error().message);
+  const auto run_tool = [&verb](const Options& parsed, BlockingClient& client) {
+    return cluster_link_tool::run(verb, parsed, client);
+  };
+  return run_client_tool({usage, no_mistake, run_tool}, rest);
+}
+
+}  // namespace quokka
