@@ -184,7 +184,7 @@ void MirrorChecker::fill(const Item& item) {
   item.partition->on_disk(
       scope_,
       [log = item.partition->log, end = item.offset, now = scope_.loop().wall_now()] {
-        return log.fill_up_to(end, now);
+        return log.append(end, {}, now);
       },
       [this, item](const Status& status) {
         finish(item, status, [&] {

@@ -16,6 +16,17 @@ Status append_to(Log& log, Bytes batches, WallTime now) {
   return appended ? Status() : appended.error();
 }
 
+// Followers can only copy batches, so control batches take the last offsets before `end`. There are
+// two, because recovery may take a gap before a log's last batch for a flipped bit in its offset.
+Status fill(Log& log, Offset end, LeaderEpoch epoch, WallTime now) {
+  std::vector<uint8_t> batches;
+  for (Offset at = std::max(log.log_end(), end + -2); at < end; at = at.next()) {
+    const ProducerBoundary reset = build_producer_boundary({}, at, epoch, now.ms);
+    batches.insert(batches.end(), reset.batches.begin(), reset.batches.end());
+  }
+  return batches.empty() ? Status() : append_to(log, batches, now);
+}
+
 }  // namespace
 
 MirrorFacts facts_of(const Partition& replica) {
@@ -46,13 +57,11 @@ Offset MirrorLog::raise_start(Offset offset) const {
 Status MirrorLog::append(Offset from, Bytes batches, WallTime now) const {
   return replica_->append_mirrored(epoch_, [&](Log& log) -> Status {
     if (log.log_end() > from) return role_has_changed(replica_->name());
-    return append_to(log, batches, now);
+    const std::optional<BatchView> first = BatchCursor(batches).next();
+    const Status filled =
+        fill(log, first ? std::min(from, first->base_offset()) : from, epoch_, now);
+    return filled ? append_to(log, batches, now) : filled;
   });
-}
-
-Status MirrorLog::fill_up_to(Offset end, WallTime now) const {
-  const Offset last(end.value - 1);
-  return append(last, build_producer_boundary({}, last, epoch_, now.ms).batches, now);
 }
 
 Result<Seal> MirrorLog::seal(WallTime now) const {

@@ -40,11 +40,9 @@ class MirrorLog {
   Offset raise_start(Offset offset) const;
 
   // --- These must run as disk work (Loop::run_disk_work).
-  // The batches were fetched at `from`.
+  // The batches were fetched at `from`, and may be empty. The log skips to that offset if it ends
+  // earlier, because the source has no records below it.
   Status append(Offset from, Bytes batches, WallTime now) const;
-  // Makes the log end at `end`. Followers can only copy batches, so it appends a control batch
-  // just below, where the source has no record any more.
-  Status fill_up_to(Offset end, WallTime now) const;
   // Aborts the open transactions and forgets all producers. Both clusters count producer ids from
   // zero, so a new producer's batches could otherwise pass for duplicates.
   Result<Seal> seal(WallTime now) const;

@@ -1,0 +1,126 @@
+// Tests the operations of a link on a replica whose disk is in memory.
+#include "broker/link/mirror_log.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/link/fetch_budget.h"
+#include "broker/link/promotion_marks.h"
+#include "broker/replica/testing/partition_for_test.h"
+
+namespace quokka::links::mirror_log_test {
+namespace {
+
+using testing::batch_of;
+using testing::kOne;
+using testing::leader_batches;
+
+class MirrorLogTest : public ::testing::Test {
+ protected:
+  MirrorLog lead(int32_t epoch) {
+    PartitionRole role = testing::ReplicasOnMemory::role(kOne, epoch, {kOne});
+    role.replicas = {kOne};
+    replicas_.table->become(
+        {{testing::kPartition, replicas_.topic_id, replicas_.registration, role}});
+    return {replicas_.partition(), LeaderEpoch(epoch)};
+  }
+  void set_mirrored(bool is_mirrored) const {
+    replicas_.table->mirrors().set(is_mirrored ? MirroredTopics::Links{{replicas_.topic_id, "east"}}
+                                               : MirroredTopics::Links());
+  }
+  MirrorFacts facts() const { return facts_of(*replicas_.partition()); }
+
+  testing::ReplicasOnMemory replicas_;
+  const WallTime now_{1700000000000};
+};
+
+TEST_F(MirrorLogTest, OnlyTheLinkWritesToAMirror) {
+  const MirrorLog log = lead(1);
+  set_mirrored(true);
+  const auto produced = replicas_.produce();
+  ASSERT_EQ(produced.code(), kTopicIsMirror);
+  EXPECT_NE(produced.error().message.find("link east"), std::string::npos);
+  EXPECT_EQ(replicas_.append(LeaderEpoch(1)).code(), kTopicIsMirror) << "despite an earlier permit";
+  ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 3, 1), now_).ok());
+  EXPECT_EQ(replicas_.partition()->delete_records(Offset(1)).code(), kTopicIsMirror);
+  EXPECT_EQ(log.raise_start(Offset(9)), Offset(3));
+  lead(2);
+  EXPECT_FALSE(log.append(Offset(3), leader_batches(3, 1, 1), now_).ok());
+}
+
+TEST_F(MirrorLogTest, RecoveryKeepsTheOffsetOfAFirstBatchThatLooksLikeAFlippedBit) {
+  ASSERT_TRUE(lead(1).append(Offset(1024), leader_batches(1024, 1, 1), now_).ok());
+  replicas_.restart(false);
+  const auto print = lead(2).print_at(Offset(1024));
+  ASSERT_TRUE(print.ok());
+  EXPECT_EQ(print->value_or(BatchPrint()).base, Offset(1024));
+}
+
+TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
+  const MirrorLog log = lead(1);
+  testing::BatchSpec spec{.producer_id = ProducerId(5), .producer_epoch = ProducerEpoch(0)};
+  spec.base_sequence = 0;
+  spec.leader_epoch = LeaderEpoch(1);
+  ASSERT_TRUE(log.append(Offset(0), batch_of(spec), now_).ok());
+  testing::BatchSpec open = spec;
+  open.producer_id = ProducerId(6);
+  open.transactional = true;
+  open.base_offset = Offset(1);
+  ASSERT_TRUE(log.append(Offset(1), batch_of(open), now_).ok());
+  const Result<Seal> seal = log.seal(now_);
+  ASSERT_TRUE(seal.ok());
+  EXPECT_EQ(seal->at, Offset(2));
+  EXPECT_EQ(seal->aborted, (std::vector<ForcedAbort>{{testing::kPartition.partition.value, 6, 1}}));
+  EXPECT_FALSE(log.append(Offset(2), leader_batches(9, 1, 1), now_).ok()) << "a late fetch";
+  replicas_.restart(false);
+  lead(2);
+  EXPECT_FALSE(facts().has_open_transactions);
+  const auto produced =
+      append_one(*replicas_.partition(), {testing::to_append(batch_of(spec)), LeaderEpoch(2)});
+  ASSERT_TRUE(produced.ok());
+  EXPECT_FALSE(produced->result.duplicate);
+  EXPECT_EQ(produced->result.base_offset, seal->end);
+}
+
+TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
+  const MirrorLog log = lead(1);
+  ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
+  ASSERT_TRUE(log.set_aside(Offset(3), *replicas_.directories, now_).ok());
+  EXPECT_EQ(replicas_.strays(), 1U);
+  EXPECT_EQ(facts().log_end, Offset(3));
+  EXPECT_FALSE(log.append(Offset(3), leader_batches(3, 1, 1), now_).ok());
+  EXPECT_TRUE(lead(2).append(Offset(3), leader_batches(3, 1, 2), now_).ok());
+  EXPECT_EQ(facts().high_watermark, Offset(4));
+}
+
+TEST_F(MirrorLogTest, ATruncationWaitsForAllReplicas) {
+  replicas_.become(kOne, 1, {kOne});
+  const MirrorLog log(replicas_.partition(), LeaderEpoch(1));
+  ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
+  EXPECT_FALSE(log.set_aside(Offset(3), *replicas_.directories, now_).ok());
+  EXPECT_EQ(facts().log_end, Offset(5));
+  EXPECT_EQ(facts().role.role, RoleState::Role::leader);
+}
+
+TEST_F(MirrorLogTest, PromotionMarksSurviveAPowerFailure) {
+  write_promotion_marks(replicas_.disk, "/data", {{1, 2}, {3, 4}});
+  replicas_.restart(true);
+  EXPECT_EQ(read_promotion_marks(replicas_.disk, {"/data", "/missing", "/data"}),
+            (std::vector<Uuid>{{1, 2}, {3, 4}}));
+}
+
+TEST(FetchBudget, HoldsTheThrottleAndSharesTheMemory) {
+  FetchBudget budget;
+  budget.set_lanes(16);
+  EXPECT_EQ(budget.response_bytes(64 << 20), 16 << 20);
+  budget.set_throttle(1'000'000);
+  const MonoTime began = MonoTime() + Duration::seconds(100);
+  MonoTime now = began;
+  for (int i = 0; i < 110; ++i) {
+    budget.on_fetched(100'000, now);
+    now = std::max(now, budget.free_at());
+  }
+  EXPECT_EQ(now - began, Duration::seconds(10)) << "11 MB, of which the first second's are free";
+}
+
+}  // namespace
+}  // namespace quokka::links::mirror_log_test
