@@ -11,7 +11,7 @@
 #include "coord/link/link_edits.h"
 #include "coord/link/link_znode.h"
 #include "coord/link/topic_selection.h"
-#include "protocol/base/text_parts.h"
+#include "coord/registration/producer_id_block.h"
 
 namespace quokka::links {
 namespace {
@@ -71,7 +71,7 @@ void LinkSetup::run(Function<void(Result<LinksReport>)> done) {
                   {&LinkSetup::describe_source, &LinkSetup::check_brokers,
                    &LinkSetup::read_their_links, &LinkSetup::plan_reversal, &LinkSetup::plan_topics,
                    &LinkSetup::check_groups, &LinkSetup::check_acls});
-  steps_.push_back(&LinkSetup::store);
+  steps_.insert(steps_.end(), {&LinkSetup::move_producer_ids, &LinkSetup::store});
   std::ranges::reverse(steps_);
   next(draft());
 }
@@ -303,6 +303,15 @@ Status LinkSetup::edit(std::optional<Link>& stored) const {
       ours = reversed;
   }
   return {};
+}
+
+// A producer that moves here without a restart keeps the id that the source gave it. The batches
+// of a new producer with the same id could pass for its duplicates.
+void LinkSetup::move_producer_ids() {
+  if (!command_.is_executed || before_) return next();
+  const uint64_t drawn = (uint64_t{1} << 40) + (context_.ports().random.next() >> 16);
+  skip_producer_ids(context_.services().get<ZookeeperSession>(), static_cast<int64_t>(drawn),
+                    scope_.bind([this](const Status& status) { next(status); }));
 }
 
 void LinkSetup::store() {

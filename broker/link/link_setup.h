@@ -34,6 +34,7 @@ class LinkSetup {
   void plan_topics();
   void check_groups();
   void check_acls();
+  void move_producer_ids();
   void store();
   Status edit(std::optional<Link>& stored) const;
   // True if the change cannot be checked without the source.

@@ -5,6 +5,7 @@
 #include "broker/link/connection_check.h"
 #include "broker/link/offset_writer.h"
 #include "broker/link/promotion_marks.h"
+#include "broker/peers/producer_ids.h"
 #include "broker/replica/replica_table.h"
 #include "protocol/base/crc32c.h"
 
@@ -99,6 +100,10 @@ void LocalMirrors::write_marks() {
 
 void LocalMirrors::put_into_effect(const LinkTable& stored) {
   if (stored.empty() && effective_.empty()) return;
+  // LinkSetup has moved the next ids away from those of the source.
+  if (std::ranges::any_of(stored,
+                          [this](const auto& each) { return !effective_.contains(each.first); }))
+    context_.services().get<ProducerIds>().discard_blocks();
   effective_.clear();
   MirroredTopics::Links read_only;
   std::vector<LinkTable> by_host(hosts_.size());

@@ -28,6 +28,11 @@ class ProducerIds {
 
   // Any thread; the answer comes at once or when a block is there. COORDINATOR_LOAD_IN_PROGRESS, as Kafka says, if none comes in time.
   void next(Function<void(Result<ProducerId>)> done);
+  // Any thread. The ids that were allocated and not given out yet are never used.
+  void discard_blocks() EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    current_ = ahead_ = {};
+  }
 
  private:
   using Waiting = std::deque<Function<void(Result<ProducerId>)>>;
