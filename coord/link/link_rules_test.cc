@@ -1,0 +1,224 @@
+// Tests the rules by which a link selects topics, configs, ACLs and offsets, and is promoted.
+#include <gtest/gtest.h>
+
+#include "coord/link/copy_rules.h"
+#include "coord/link/link_edits.h"
+#include "coord/link/link_report.h"
+#include "coord/link/mirror_lag.h"
+#include "coord/link/promotion_proof.h"
+#include "coord/link/topic_selection.h"
+
+namespace quokka::links::link_rules_test {
+namespace {
+
+using Names = std::vector<std::string>;
+const TopicPartition kOrders0{"orders", PartitionIndex(0)};
+
+Link link_of_orders(MirrorState state = MirrorState::mirroring) {
+  Link link{.name = "east", .options = {.source_servers = "h:1", .topics = {"orders.*"}}};
+  link.mirrors["orders"] = {.id = {1, 1},
+                            .topic_id = {2, 2},
+                            .source_topic = "orders",
+                            .source_topic_id = {3, 3},
+                            .state = state,
+                            .partition_count = 1};
+  return link;
+}
+
+SourceCluster source_with(const Names& topics) {
+  SourceCluster source;
+  for (const std::string& topic : topics)
+    source.topics[topic] = {.id = {3, 3}, .leaders = {{BrokerId(1), LeaderEpoch(0)}}};
+  return source;
+}
+
+ClusterViewPtr view_with(const std::string& topic, TopicId id) {
+  PartitionView partition;
+  partition.index = PartitionIndex(0);
+  partition.leader = BrokerId(1);
+  ClusterUpdate update;
+  update.topics = {{topic, id, std::vector{partition}}};
+  ViewChanges changes;
+  return ClusterView().after(update, changes);
+}
+
+LinkProgress progress_of(PartitionProgress partition, int32_t attempt = 0, int64_t revision = 0) {
+  partition.leader_epoch = 0;
+  LinkProgress progress;
+  progress.add(BrokerId(1), {revision, {{{1, 1}, attempt, {std::move(partition)}}}});
+  return progress;
+}
+
+template <class T>
+std::string message_of(const Result<T>& result) {
+  return result ? "" : result.error().message;
+}
+#define EXPECT_SAYS(text, words) EXPECT_NE((text).find(words), std::string::npos) << (text)
+
+TEST(TopicSelection, LeavesOutInternalExcludedAndEchoedTopicsAndNamesClashes) {
+  const Link link{.options = {.topics = {".*"}, .excluded_topics = {"tmp.*"}, .prefix = "east."}};
+  const SourceCluster source = source_with({"a", "__b", "tmp1", "west.c", "taken"});
+  const auto found = find_new_mirrors(link, source, {"west.c"}, *view_with("east_taken", {}), {});
+  ASSERT_EQ(found->mirrors.size(), 1U);
+  EXPECT_EQ(found->mirrors.at("east.a").source_topic, "a");
+  ASSERT_EQ(found->clashes.size(), 1U);
+  EXPECT_SAYS(found->clashes[0], "east_taken");
+}
+
+TEST(TopicSelection, ANameSelectsOnlyItsMirror) {
+  Link link;
+  link.mirrors["a.b"] = link.mirrors["a-b"] = {};
+  EXPECT_EQ(*select_mirrors(link, {"a.b"}), Names{"a.b"});
+  EXPECT_EQ(*select_mirrors(link, {"a.*"}), (Names{"a-b", "a.b"}));
+  EXPECT_SAYS(message_of(select_mirrors(link, {"a.b", "c"})), "'c' matches no topic");
+}
+
+TEST(SourceCluster, AnotherTopicIdIsAnotherTopicUnlessOneIsUnknown) {
+  Mirror mirror = link_of_orders().mirrors["orders"];
+  SourceCluster source = source_with({"orders"});
+  source.topics["orders"].id = {4, 4};
+  EXPECT_EQ(find_source_topic(source, mirror).code(), kSourceTopicGone);
+  mirror.source_topic_id = {};
+  EXPECT_TRUE(find_source_topic(source, mirror).ok());
+}
+
+TEST(CopyRules, RetentionIsCopiedEvenIfItIsTheDefaultAndLocalConfigsStay) {
+  const SourceConfigs source{{"retention.ms", {"604800000", true}},
+                             {"segment.ms", {"5", true}},
+                             {"segment.bytes", {"4096", false}},
+                             {"min.insync.replicas", {"3", false}}};
+  const Properties local{{"segment.ms", "9"}, {"flush.ms", "1"}, {"retention.ms", "-1"}};
+  EXPECT_EQ(
+      with_source_configs(local, source, false),
+      (Properties{{"flush.ms", "1"}, {"retention.ms", "604800000"}, {"segment.bytes", "4096"}}));
+  EXPECT_EQ(with_source_configs(local, source, true).at("retention.ms"), "-1");
+}
+
+TEST(CopyRules, AWildcardAclOpensOnlyTheMirrors) {
+  const AccessRule write{"User:a", "*", Operation::write, Permission::allow};
+  const auto on = [&](ResourceType type, PatternKind kind, const char* resource) {
+    return LinkedAcl{{type, kind, resource}, write};
+  };
+  const std::vector source{on(ResourceType::topic, PatternKind::literal, "*"),
+                           on(ResourceType::topic, PatternKind::prefixed, "pay"),
+                           on(ResourceType::cluster, PatternKind::literal, "kafka-cluster")};
+  Link link = link_of_orders();
+  EXPECT_EQ(*acls_to_copy(link, source),
+            std::set{on(ResourceType::topic, PatternKind::literal, "orders")});
+  link.mirrors["orders"].state = MirrorState::promoted;
+  EXPECT_TRUE(acls_to_copy(link, source)->empty());
+  link.options = {.topics = {".*"}, .prefix = "east."};
+  EXPECT_EQ(*acls_to_copy(link, source),
+            (std::set{on(ResourceType::topic, PatternKind::prefixed, "east."),
+                      on(ResourceType::topic, PatternKind::prefixed, "east.pay")}));
+}
+
+TEST(CopyRules, AGroupThatHasReadHereIsNotRewound) {
+  const Mirror mirror{.since_ms = 100};
+  const CopiedOffset rewind{.offset = 5, .previous = 8};
+  EXPECT_FALSE(may_overwrite({9, 200}, true, rewind, mirror));
+  EXPECT_TRUE(may_overwrite({9, 200}, false, rewind, mirror));
+  EXPECT_TRUE(may_overwrite({8, 200}, true, rewind, mirror)) << "the link has written it";
+  EXPECT_TRUE(may_overwrite({9, 50}, true, rewind, mirror)) << "it is from before the reversal";
+}
+
+TEST(MirrorLag, CountsFromTheLastStateThatTheMirrorHasAndGrowsInSilence) {
+  const auto second = [](int64_t number) { return MonoTime() + Duration::seconds(number); };
+  MirrorLag lag(second(0), {});
+  const auto at = [&](int64_t number) {
+    PartitionProgress progress;
+    lag.describe(second(number), progress);
+    return std::pair(progress.lag_records, progress.lag_ms);
+  };
+  using Lag = std::pair<int64_t, int64_t>;
+  EXPECT_EQ(at(0), Lag(-1, 0));
+  lag.on_source_end(Offset(100), Offset(0), second(1));
+  lag.on_source_end(Offset(200), Offset(50), second(2));
+  EXPECT_EQ(at(2), Lag(150, 2000));
+  lag.on_position(Offset(120));
+  EXPECT_EQ(at(3), Lag(80, 2000));
+  lag.on_position(Offset(250));
+  EXPECT_EQ(at(3), Lag(0, 0));
+  EXPECT_EQ(at(12), Lag(0, 10'000));
+  lag.on_unchanged(Offset(250), second(12));
+  EXPECT_EQ(at(12), Lag(0, 0));
+}
+
+TEST(LinkProgress, AStopOfAnEarlierAttemptIsNotStoredAgain) {
+  Link link = link_of_orders();
+  const LinkProgress stopped = progress_of({.phase = PartitionPhase::stopped, .problem = "Why."});
+  advance_mirrors(link, stopped);
+  EXPECT_EQ(link.mirrors["orders"].stop_reason, "Why.");
+  const Problems problems = problems_of(report_of(link, &stopped, false), {});
+  ASSERT_EQ(problems.size(), 1U);
+  EXPECT_EQ(problems[0].kind, "mirror-stopped");
+  ASSERT_TRUE(resume_mirrors(link, {"orders"}, true).ok());
+  advance_mirrors(link, stopped);
+  EXPECT_TRUE(link.mirrors["orders"].stopped_partitions.empty());
+}
+
+TEST(LinkProgress, ATopicIsWritableOnlyWhenItIsSealedAndItsLeadersKnowThat) {
+  Link link = link_of_orders();
+  link.revision = 5;
+  const ClusterViewPtr view = view_with("orders", {2, 2});
+  begin_promotion(link, {"orders"}, true, progress_of({.lag_records = 3, .silent_ms = 40}), {100});
+  EXPECT_EQ(link.mirrors["orders"].promotion, (Promotion{true, 3, 60}));
+  const LinkProgress sealing = progress_of({.phase = PartitionPhase::sealing, .sealed_at = 7});
+  advance_mirrors(link, sealing);
+  EXPECT_SAYS(why_not_writable(link, {"orders"}, sealing, *view), "not sealed");
+  // A new leader appends a second boundary, and finds no open transaction any more.
+  LinkProgress sealed = progress_of({.phase = PartitionPhase::sealed, .sealed_at = 9});
+  sealed.inherit(
+      progress_of({.phase = PartitionPhase::sealed, .sealed_at = 7, .aborted = {{0, 1, 2}}}), {});
+  advance_mirrors(link, sealed);
+  EXPECT_EQ(link.mirrors["orders"].fork_offsets, std::vector<int64_t>{7});
+  EXPECT_EQ(link.mirrors["orders"].promotion.aborted_count, 1);
+  EXPECT_SAYS(why_not_writable(link, {"orders"}, sealed, *view), "Broker 1 has not confirmed");
+  EXPECT_EQ(why_not_writable(link, {"orders"}, progress_of({}, 0, 5), *view), "");
+}
+
+TEST(LinkProgress, ABrokersMarkOverridesARestoredZnode) {
+  Link link = link_of_orders(MirrorState::reversing);
+  LinkProgress progress;
+  progress.add(BrokerId(2), {.promoted = {{1, 1}}});
+  advance_mirrors(link, progress);
+  EXPECT_EQ(link.mirrors["orders"].state, MirrorState::promoted);
+}
+
+TEST(PromotionProof, NeedsAQuietSourceAndCommittedEqualEnds) {
+  const Link link = link_of_orders();
+  SourceEnds source{source_with({"orders"}), {{kOrders0, Offset(9)}}, {{kOrders0, Offset(9)}}};
+  EXPECT_TRUE(check_source_is_quiet(source, source.log_ends).ok());
+  EXPECT_SAYS(message_of(check_source_is_quiet(source, {{kOrders0, Offset(8)}})), "from offset 8");
+  const auto missing = [&](PartitionPhase phase, int64_t end) {
+    return find_missing_records(link, {"orders"}, source,
+                                progress_of({.phase = phase, .high_watermark = end}));
+  };
+  EXPECT_EQ(*missing(PartitionPhase::copying, 9), "");
+  EXPECT_SAYS(*missing(PartitionPhase::copying, 7), "lack 2 records");
+  EXPECT_SAYS(*missing(PartitionPhase::checking, 9), "not been compared");
+  EXPECT_FALSE(missing(PartitionPhase::stopped, 9).ok());
+  EXPECT_SAYS(*find_missing_records(link, {"orders"}, source, {}), "no leader");
+  source.stable_ends[kOrders0] = Offset(4);
+  EXPECT_SAYS(message_of(check_source_is_quiet(source, {})), "open transaction");
+}
+
+TEST(Reversal, NeedsTheVeryTopicThatWasMirroredAndHappensOnce) {
+  Link theirs = link_of_orders(MirrorState::promoted);
+  theirs.mirrors["orders"].fork_offsets = {7};
+  const LinkReport forward = report_of(theirs, nullptr, false);
+  Link ours{"east"};
+  EXPECT_SAYS(message_of(reverse_mirrors(ours, forward, {}, *view_with("orders", {9, 9}))),
+              "no longer has the topic");
+  const ClusterViewPtr view = view_with("orders", {3, 3});
+  EXPECT_EQ(*reverse_mirrors(ours, forward, {}, *view), Names{"orders"});
+  EXPECT_EQ(ours.mirrors["orders"].fork_offsets, std::vector<int64_t>{7});
+  EXPECT_EQ(ours.mirrors["orders"].source_topic_id, (TopicId{2, 2}));
+  ours.mirrors["orders"].state = MirrorState::promoted;
+  EXPECT_SAYS(message_of(reverse_mirrors(ours, forward, {}, *view)), "has the older records");
+}
+
+#undef EXPECT_SAYS
+
+}  // namespace
+}  // namespace quokka::links::link_rules_test
