@@ -22,7 +22,17 @@ bool follows_source(const Mirror& mirror, const LinkProgress& progress) {
 
 }  // namespace
 
+// The first request also lets the run fail if the source is down, when no mirror follows it.
 void ConfigSync::run(bool is_complete, Function<void(Status)> done) {
+  control_.source().describe(
+      {std::vector<std::string>()},
+      [this, is_complete, done = std::move(done)](const Result<SourceCluster>& cluster) mutable {
+        if (!cluster) return done(cluster.error());
+        read(is_complete, std::move(done));
+      });
+}
+
+void ConfigSync::read(bool is_complete, Function<void(Status)> done) {
   const LinkPtr link = control_.link();
   std::vector<std::string> topics, sources;
   auto at = link->mirrors.upper_bound(is_complete ? "" : last_topic_);
@@ -33,26 +43,17 @@ void ConfigSync::run(bool is_complete, Function<void(Status)> done) {
   }
   last_topic_ = at == link->mirrors.end() ? "" : topics.back();
   if (topics.empty()) return done({});
-  SourceClient& source = control_.source();
   // The topic ids are read after the configs, which therefore are not those of a new topic.
-  auto on_configs = [this, link, topics, sources](Function<void(Status)> finished,
-                                                  ConfigsByTopic configs) {
+  auto on_configs = [this, link, topics, sources,
+                     done = std::move(done)](ConfigsByTopic configs) mutable {
     control_.source().describe(
         {sources}, [this, link, topics, configs = std::move(configs),
-                    finished = std::move(finished)](const Result<SourceCluster>& cluster) mutable {
-          if (!cluster) return finished(cluster.error());
-          write(link, topics, configs, *cluster, std::move(finished));
+                    done = std::move(done)](const Result<SourceCluster>& cluster) mutable {
+          if (!cluster) return done(cluster.error());
+          write(link, topics, configs, *cluster, std::move(done));
         });
   };
-  source.describe(
-      {std::vector<std::string>()}, [&source, sources, on_configs, done = std::move(done)](
-                                        const Result<SourceCluster>& cluster) mutable {
-        if (!cluster) return done(cluster.error());
-        read_source_configs(source, sources,
-                            [on_configs, done = std::move(done)](ConfigsByTopic configs) mutable {
-                              on_configs(std::move(done), std::move(configs));
-                            });
-      });
+  read_source_configs(control_.source(), sources, std::move(on_configs));
 }
 
 void ConfigSync::write(const LinkPtr& link, const std::vector<std::string>& topics,

@@ -17,6 +17,7 @@ class ConfigSync {
   void run(bool is_complete, Function<void(Status)> done);
 
  private:
+  void read(bool is_complete, Function<void(Status)> done);
   void write(const LinkPtr& link, const std::vector<std::string>& topics,
              const ConfigsByTopic& configs, const SourceCluster& source,
              Function<void(Status)> done);

@@ -9,8 +9,8 @@ LinkMetrics::LinkMetrics(Registry& registry)
     : registry_(registry),
       collector_(registry.collect([this](MetricSink& sink) { collect(sink); })) {
   registry.describe(kLinkFamily,
-                    "The lag of the mirrored partitions that this broker leads, and on the "
-                    "controller the age of each sync of a link");
+                    "The lag, state and traffic of the mirrored partitions that this broker leads, "
+                    "and on the controller the age of each sync of a link");
 }
 
 void LinkMetrics::set_progress(const Link& link, const std::vector<MirrorProgress>& mirrors) {

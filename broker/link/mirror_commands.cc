@@ -18,6 +18,7 @@ struct MirrorCommand {
   LinkCommand command;
   Function<void(Result<LinksReport>)> done;
   LinksReport report{};
+  std::vector<std::string> unpromoted_before{};
 };
 using MirrorCommandPtr = std::shared_ptr<MirrorCommand>;
 
@@ -119,8 +120,9 @@ void finish_failover(const MirrorCommandPtr& running) {
   const LinkPtr link = control.link();
   running->report.waits_for = why_not_writable(*link, running->report.selected_topics,
                                                control.progress(), *control.context().view().get());
-  if (running->command.action != LinkAction::remove || !running->report.waits_for.empty())
-    return running->done(running->report);
+  if (running->command.action != LinkAction::remove) return running->done(running->report);
+  running->report.selected_topics = running->unpromoted_before;
+  if (!running->report.waits_for.empty()) return running->done(running->report);
   running->report.links = {report_of(*link, nullptr, false)};
   control.remove([running](const Status& status) {
     running->done(status ? Result<LinksReport>(running->report) : status.error());
@@ -159,6 +161,7 @@ void on_progress_known(const MirrorCommandPtr& running) {
   auto topics = select_mirrors(*link, command.selected_topics);
   if (!topics) return running->done(topics.error());
   running->report.selected_topics = *std::move(topics);
+  running->unpromoted_before = unpromoted(*link, running->report.selected_topics);
   if (command.action == LinkAction::create || command.action == LinkAction::alter ||
       command.action == LinkAction::reverse)
     return follow(running);

@@ -19,6 +19,11 @@ std::optional<Offset> fork_of(const Mirror& mirror, PartitionIndex partition) {
   return Offset(mirror.fork_offsets[index]);
 }
 
+bool detaches(const Error& error) {
+  return error.code == kSourceReplaced || error.code == kSourceTopicGone ||
+         error.code == ErrorCode::OFFSET_OUT_OF_RANGE;
+}
+
 Duration unwritten_for(const MirrorFacts& facts, WallTime now) {
   if (facts.log_end == Offset(0) || facts.modified.ms <= 0) return {};
   return Duration::millis(std::max<int64_t>(0, now.ms - facts.modified.ms));
@@ -48,8 +53,12 @@ void MirroredPartition::fail(const Error& error, MonoTime now) {
   route.reset();
   retry_at = now + backoff_.next_delay();
   if (!problem_) failing_since_ = now;
-  problem_ = error;
-  if (now - failing_since_ > kTransientFor)
+  const bool is_lasting = now - failing_since_ > kTransientFor;
+  // A source that falls silent does not disprove that it has lost the records.
+  const bool is_silent =
+      error.code == ErrorCode::NETWORK_EXCEPTION || error.code == ErrorCode::REQUEST_TIMED_OUT;
+  if (!is_lasting || !is_silent || !problem_ || !detaches(*problem_)) problem_ = error;
+  if (is_lasting)
     log_warn_every(Duration::seconds(30), "Cannot mirror {}, and retrying: {}",
                    log.replica()->name(), error.message);
 }
@@ -104,11 +113,9 @@ PartitionProgress MirroredPartition::progress(MonoTime now) const {
   if (!stored_stop.empty()) return in(PartitionPhase::stopped, stored_stop);
   const bool is_lasting = problem_ && now - failing_since_ > kTransientFor;
   if (!is_wanted) return in(PartitionPhase::idle, problem_ ? problem_->message : "");
-  if (is_lasting) {
-    const bool is_gone = problem_->code == kSourceReplaced || problem_->code == kSourceTopicGone ||
-                         problem_->code == ErrorCode::OFFSET_OUT_OF_RANGE;
-    return in(is_gone ? PartitionPhase::detached : PartitionPhase::stalled, problem_->message);
-  }
+  if (is_lasting)
+    return in(detaches(*problem_) ? PartitionPhase::detached : PartitionPhase::stalled,
+              problem_->message);
   if (cursor.step() != Step::copy) return in(PartitionPhase::checking);
   if (unreplicated_bytes_ > kUnreplicatedBytesMax && told.silent_ms > 0)
     return in(PartitionPhase::stalled, "Its replicas in this cluster do not commit its records.");

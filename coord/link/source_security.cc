@@ -34,8 +34,7 @@ Status check_listed(std::string_view key, std::string_view place,
                         "lists it in the server.properties of every broker.");
 }
 
-Status check_jaas(const std::string& text, bool is_kerberos,
-                  const std::vector<std::string>& allowed) {
+Status check_jaas(const std::string& text, const std::vector<std::string>& allowed) {
   const Result<JaasEntry> entry = parse_jaas(text);
   if (!entry) return entry.error();
   for (const auto& [option, value] : entry->options) {
@@ -43,11 +42,12 @@ Status check_jaas(const std::string& text, bool is_kerberos,
     if (Status listed = check_listed("sasl.jaas.config", value, allowed); !listed) return listed;
   }
   // Without a file, the library would use the ticket cache of the broker's own user.
-  const bool uses_key_tab = boolean_in(entry->option("useKeyTab").value_or("")) == true;
-  if (is_kerberos && !entry->option(uses_key_tab ? "keyTab" : "ticketCache"))
+  const bool may_use_cache = entry->option("useTicketCache").has_value() &&
+                             boolean_in(entry->option("useTicketCache").value_or("")) != false;
+  if (may_use_cache && !entry->option("ticketCache"))
     return invalid_config(
-        "With GSSAPI, sasl.jaas.config of a link must name a keyTab or a ticketCache that exists "
-        "on every broker.");
+        "sasl.jaas.config of a link must name its ticketCache, or use a keyTab without "
+        "useTicketCache. The file must exist on every broker.");
   return {};
 }
 
@@ -73,7 +73,7 @@ Status check_source_security(const Properties& security, const std::vector<std::
   if (mechanism == security.end() || jaas == security.end())
     return invalid_config("With SASL, a link needs sasl.mechanism and sasl.jaas.config.");
   if (jaas->second.empty()) return {};
-  return check_jaas(jaas->second, trimmed(mechanism->second) == "GSSAPI", allowed);
+  return check_jaas(jaas->second, allowed);
 }
 
 }  // namespace quokka::links

@@ -82,6 +82,8 @@ Status run_command(const LinkInvocation& invocation, const LinkCommand& command,
   Result<LinksReport> last =
       invocation.waits ? complete(invocation, command, *first, client) : first;
   if (!last) return last.error();
+  // A deletion reports only the mirrors that it has failed over itself.
+  if (command.action == links::LinkAction::remove) last->selected_topics = first->selected_topics;
   if (invocation.prints_json) {
     last->steps = first->steps;
     std::cout << json_of(*last) << "\n";
