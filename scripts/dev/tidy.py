@@ -81,7 +81,7 @@ INCLUDES = {
 
 # Features bring their findings through the hooks of Subsystem, so these folders do not include them, not even through other headers.
 WITHOUT_FEATURES = ("broker/insight/", "broker/subsystem/", "coord/causes/")
-FEATURES = ("broker/queues/", "broker/remote/", "broker/balance/", "coord/remote/", "coord/balance/")
+FEATURES = ("broker/queues/", "broker/remote/", "broker/balance/", "broker/link/", "coord/remote/", "coord/balance/", "coord/link/")
 
 # Cores decide and perform nothing. A header and its source are a core if the header says PURE, or if they are directly in one of PURE_FOLDERS.
 # Besides the standard library and each other, they include only PURE_INCLUDES.
