@@ -1,14 +1,22 @@
 """Tests the parts of bench.py that need no broker."""
 
+import contextlib
 import os
+import socket
 import socketserver
 import struct
 import tempfile
 import threading
+import time
 import unittest
 from pathlib import Path
 
+from benchmark.copiers import has_all
+from benchmark.delay_proxy import DelayProxy
+from benchmark.links import lag_figures
 from benchmark.machine import disk_counters, disk_rates
+from benchmark.mirror_maker import MIRROR_MAKER, find_mirror_maker
+from benchmark.read_probe import timestamps_ms, whole_batches
 from benchmark.report import plot, tables
 from benchmark.results import Results, Row, advantage
 from benchmark.rules import WarmUpStep, is_sustained, is_warm
@@ -154,6 +162,55 @@ class WriteProbeTest(unittest.TestCase):
         self.assertEqual(probe.states()[1], PartitionState(2, (1, 2), (1,)))
         probe.write_to_all({0, 1})
         self.assertEqual(server.writes, [(-1, 1, index, True) for index in (0, 1, 1)])
+
+
+class LinksTest(unittest.TestCase):
+    def test_a_link_is_compared_with_mirror_maker_and_not_with_kafka(self):
+        row = Row(WORKLOADS["link-backlog"], 0)
+        row.rounds = {"Quokka": [{MEGABYTES.key: 600}], MIRROR_MAKER: [{MEGABYTES.key: 150}]}
+        results = Results(["Kafka"], False, 10000, [row])
+        text = tables(results, {})
+        self.assertIn("| figure | Quokka | MirrorMaker 2 | ratio |\n", text)
+        self.assertIn("| MB/s | 600 | 150 | 4.0 |\n", text)
+        self.assertIn(">150<", plot(results))
+
+    def test_mirror_maker_is_found_by_its_own_jar_and_not_by_that_of_its_client(self):
+        tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (tree / "libs").mkdir()
+        (tree / "libs/connect-mirror-client-3.9.1.jar").touch()
+        self.assertIsNone(find_mirror_maker([tree]))
+        (tree / "libs/connect-mirror-3.9.1.jar").touch()
+        self.assertEqual(find_mirror_maker([tree]).kafka_release, "3.9.1")
+
+    def test_a_duplicate_does_not_make_up_for_a_missing_record(self):
+        self.assertTrue(has_all([3, 5], [3, 5]))
+        self.assertFalse(has_all([-1, 5], [3, 5]))
+        self.assertRaises(BenchError, has_all, [2, 6], [3, 5])
+
+    def test_each_record_of_a_whole_batch_has_its_own_timestamp(self):
+        # The timestamp deltas are 0 and 300.
+        records = b"\x0e\0\0\0\x01\x02x\0" + b"\x10\0\xd8\x04\x02\x01\x02x\0"
+        batch = struct.pack(">8xi15xq22xi", 49 + len(records), 1000, 2) + records
+        self.assertEqual(list(whole_batches(batch + batch + batch[:-1])), [batch, batch])
+        self.assertEqual(list(timestamps_ms(batch)), [1000, 1300])
+
+    def test_the_lag_counts_from_the_creation_of_each_record(self):
+        figures = lag_figures([(9 * number, 10 * number) for number in range(101)])
+        self.assertEqual((figures["p50_ms"], figures["p99_ms"], figures["seconds"]), (50, 99, 1))
+
+    def test_the_proxy_delays_both_directions_and_passes_on_the_end(self):
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        proxy = self.enterContext(contextlib.closing(DelayProxy(listener.getsockname()[1], 0.05)))
+        client = self.enterContext(socket.create_connection(("127.0.0.1", proxy.port), 60))
+        server = self.enterContext(listener.accept()[0])
+        content = bytes(range(256)) * 10000
+        for sender, receiver in ((client, server), (server, client)):
+            began = time.monotonic()
+            sender.sendall(content)
+            sender.shutdown(socket.SHUT_WR)
+            with receiver.makefile("rb") as stream:
+                self.assertEqual(stream.read(), content)
+            self.assertGreaterEqual(time.monotonic() - began, 0.05)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,11 @@ runner        starts clusters, warms them up and measures them by turns
 report        writes results.md, results.json and results.svg
 results       the measured figures and their ratios
 workloads     the table of all workloads
+links         measurements of links, beside MirrorMaker 2
+copiers       a link and MirrorMaker 2 behind one interface
+mirror_maker  the jars and the configs of MirrorMaker 2
+delay_proxy   a TCP proxy that adds latency
+read_probe    finds out when records can be read
 tiering       measurements of tiered storage
 stores        SeaweedFS and a directory as object stores
 scenarios     measurements that restart or kill brokers

@@ -39,6 +39,7 @@ class Topic:
     replicas: int = 1
     config: str = ""  # key=value, several separated by blanks
     megabytes: int = 0  # the topic is filled with this much
+    label: str = ""  # distinguishes topics that are otherwise equal
 
     @property
     def name(self) -> str:
@@ -53,6 +54,8 @@ class Layout:
     configs: str = ""  # lines of server.properties
     is_pausable: bool = False
     has_default_timeouts: bool = False  # otherwise sessions are short, or long if it is pausable
+    # For a single broker: the port of a further listener, and the port that it advertises.
+    proxied_ports: tuple[int, int] | None = None
 
 
 class Cluster:
@@ -64,11 +67,12 @@ class Cluster:
     made = 0
 
     def __init__(
-        self, system: System, layout: Layout, zookeeper: Zookeeper, directory: Path
+        self, system: System, layout: Layout, zookeeper: Zookeeper, directory: Path, programs: Path
     ) -> None:
         Cluster.made += 1
         self.system, self.layout = system, layout
         self.zookeeper, self.directory = zookeeper, directory
+        self.programs = programs  # the build whose tools and clients are used
         self.chroot = f"/{system.name.lower().replace(' ', '-')}-{Cluster.made}"
         self.home = directory / self.chroot[1:]
         self.brokers: list[Server] = []
@@ -123,11 +127,21 @@ class Cluster:
         output_of([*storage_tool, "format", "-c", str(properties), "-t", KRAFT_CLUSTER_ID])
         return self._start_server(properties, port)
 
+    def _listener_configs(self, port: int) -> str:
+        listeners = f"listeners=PLAINTEXT://127.0.0.1:{port},SSL://127.0.0.1:{self.tls_port}"
+        if not self.layout.proxied_ports:
+            return listeners + "\n"
+        bound, advertised = self.layout.proxied_ports
+        return (
+            f"{listeners},PROXIED://127.0.0.1:{bound}\n"
+            f"advertised.{listeners},PROXIED://127.0.0.1:{advertised}\n"
+            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,PROXIED:PLAINTEXT\n"
+        )
+
     def _start_broker(self, number: int) -> Server:
         port, self.tls_port = free_port(), free_port()
         certificates = self.directory / "certificates"
-        text = (
-            f"listeners=PLAINTEXT://127.0.0.1:{port},SSL://127.0.0.1:{self.tls_port}\n"
+        text = self._listener_configs(port) + (
             f"ssl.keystore.type=PEM\nssl.keystore.location={certificates}/broker.pem\n"
             f"ssl.truststore.type=PEM\nssl.truststore.location={certificates}/authority.pem\n"
             f"offsets.topic.replication.factor={min(self.layout.brokers, 3)}\n"
@@ -196,11 +210,17 @@ class Cluster:
             fenced = f"Fencing broker {number} ".encode()
             wait_until(lambda: any(fenced in line for log in logs for line in log), what, 0.002)
 
+    def tool(self, *words: str) -> list[str]:
+        return [str(self.programs / TOOLS), *words]
+
+    def run_tool(self, *words: str) -> str:
+        return output_of(self.tool(*words, "--bootstrap-server", self.bootstrap()))
+
     def measure(self, workload: str, **options: object) -> Figures:
         """Runs one workload of `quokka bench`. An option such as log_dirs means --log-dirs."""
         pids = ",".join(map(str, self.pids()))
         options = {"bootstrap_server": self.bootstrap(), "broker_pids": pids, **options}
-        command = [str(TOOLS), "bench", "--json", "--workloads", workload]
+        command = self.tool("bench", "--json", "--workloads", workload)
         for name, value in options.items():
             command += ["--" + name.replace("_", "-"), str(value)]
         figures = json.loads(
@@ -209,8 +229,7 @@ class Cluster:
         return {key: value for key, value in figures.items() if isinstance(value, float | int)}
 
     def _topics_tool(self, topic: Topic, *words: str) -> str:
-        tool = [str(TOOLS), "kafka-topics", "--bootstrap-server", self.bootstrap()]
-        return output_of([*tool, "--topic", topic.name, *words])
+        return self.run_tool("kafka-topics", "--topic", topic.name, *words)
 
     def _change_topic(self, topic: Topic, *words: str) -> None:
         try:

@@ -21,9 +21,10 @@ from pathlib import Path
 
 from .cluster import REMOVED
 from .loads import librdkafka_application
+from .mirror_maker import find_mirror_maker, lay_out_mirror_maker
 from .report import write_results
-from .runner import Runner, say
-from .servers import TREE, BenchError, Zookeeper, output_of
+from .runner import Runner
+from .servers import TREE, BenchError, Zookeeper, output_of, say
 from .stores import WEED
 from .systems import (
     APPLICATION,
@@ -42,9 +43,15 @@ STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 NUMBER_OPTIONS = (
     ("seconds", 5, 1, "how long each measurement takes"),
     ("rounds", 3, 1, "how often each workload is measured"),
-    ("partitions", 10000, 1, "the partitions in keyed-events-10000, partitions and fail-over"),
+    (
+        "partitions",
+        10000,
+        1,
+        "the size of keyed-events-10000, partitions, fail-over, link-failover",
+    ),
     ("warm-up", 30, 0, "the most seconds of each warm-up of Kafka, times 4 while it is cold"),
     ("read-gigabytes", 20, 1, "how much the consumer of disk-reader reads over all rounds"),
+    ("link-megabytes", 500, 1, "the backlog in the link workloads"),
 )
 
 
@@ -53,7 +60,9 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=description, epilog=details)
     names = [workload.name for workload in all_workloads(1)]
     parser.add_argument(
-        "--workloads", default="", help=f"comma-separated; by default all: {', '.join(names)}"
+        "--workloads",
+        default="",
+        help=f"comma-separated; by default all: {', '.join(names)}; links means all link-*",
     )
     for name, default, _, text in NUMBER_OPTIONS:
         parser.add_argument(f"--{name}", type=int, default=default, help=f"{text} ({default})")
@@ -67,7 +76,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument(
         "--lay-out-kafka",
         action="store_true",
-        help="fetch Apache Kafka 3.9 and 4.4 into build/ with Maven, and measure them too",
+        help="fetch Apache Kafka 3.9, 4.4 and MirrorMaker into build/ with Maven, and measure them",
     )
     parser.add_argument(
         "--baseline",
@@ -75,11 +84,18 @@ def parse_options() -> argparse.Namespace:
         metavar="DIR",
         help="a directory with the quokka-broker of another build, which is measured too",
     )
+    parser.add_argument(
+        "--programs",
+        type=lambda text: Path(text).resolve(),
+        default=PROGRAMS,
+        metavar="DIR",
+        help="the directory with the quokka-broker and quokka-tools to measure (build/shipped)",
+    )
     options = parser.parse_args()
     if not options.kafka:
         options.kafka = [Path(each) for each in [os.environ.get("KAFKA_DIR")] if each]
     for name in options.workloads.split(",") if options.workloads else []:
-        if name not in names:
+        if name not in [*names, "links"]:
             parser.error(f"--workloads: '{name}' is unknown; there are {', '.join(names)}")
     for name, _, least, _ in NUMBER_OPTIONS:
         if getattr(options, name.replace("-", "_")) < least:
@@ -89,8 +105,8 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def missing_program(workload: Workload) -> str:
-    if workload.load is librdkafka_application and not APPLICATION.exists():
+def missing_program(workload: Workload, programs: Path) -> str:
+    if workload.load is librdkafka_application and not (programs / APPLICATION).exists():
         return "the librdkafka workloads need their client: build it with 'make bench-programs'"
     if workload.store == "s3" and not WEED.exists():
         return "the S3 workloads need SeaweedFS: 'scripts/check.sh --all' installs it"
@@ -98,20 +114,32 @@ def missing_program(workload: Workload) -> str:
 
 
 def chosen_workloads(options: argparse.Namespace, remarks: dict[str, str]) -> list[Workload]:
-    for program in (PROGRAMS / "quokka-broker", TOOLS):
+    for program in (options.programs / "quokka-broker", options.programs / TOOLS):
         if not program.exists():
             raise BenchError(f"there is no {program}: build it with 'make bench-programs'")
     names = options.workloads.split(",")
     chosen = [
         each
         for each in all_workloads(options.partitions)
-        if each.name in names or not options.workloads
+        if each.name in names or (each.link and "links" in names) or not options.workloads
     ]
-    if problems := "; ".join(sorted({missing_program(each) for each in chosen} - {""})):
+    missing = {each.name: missing_program(each, options.programs) for each in chosen}
+    if problems := "; ".join(sorted(set(missing.values()) - {""})):
         if options.workloads:
             raise BenchError(problems)
         remarks["skipped"] = problems
-    return [each for each in chosen if not missing_program(each)]
+    return [each for each in chosen if not missing[each.name]]
+
+
+def chosen_mirror_maker(options: argparse.Namespace, remarks: dict[str, str]) -> System | None:
+    found, problem = find_mirror_maker(options.kafka), "pass --lay-out-kafka to fetch it"
+    if not found and options.lay_out_kafka:
+        try:
+            found = lay_out_mirror_maker()
+        except BenchError as error:
+            problem = " ".join(str(error).split())[:500]
+    remarks["MirrorMaker 2"] = found.kafka_release if found else f"not measured: {problem}"
+    return found
 
 
 def chosen_systems(options: argparse.Namespace, remarks: dict[str, str]) -> list[System]:
@@ -120,7 +148,7 @@ def chosen_systems(options: argparse.Namespace, remarks: dict[str, str]) -> list
         remarks["Kafka is missing"] = " ".join(problem.split())
     baseline = [System(BASELINE, options.baseline.resolve())] if options.baseline else []
     # The baseline runs next to Quokka, because their difference is the smallest.
-    return [*baseline, System(QUOKKA, PROGRAMS), *kafka_systems([*options.kafka, *trees])]
+    return [*baseline, System(QUOKKA, options.programs), *kafka_systems([*options.kafka, *trees])]
 
 
 def conditions(options: argparse.Namespace, systems: list[System]) -> dict[str, str]:
@@ -133,6 +161,7 @@ def conditions(options: argparse.Namespace, systems: list[System]) -> dict[str, 
     words = ["scripts/bench.py", *["--kafka ..."] * len(options.kafka)]
     words += ["--lay-out-kafka"] if options.lay_out_kafka else []
     words += ["--baseline ..."] if options.baseline else []
+    words += ["--programs ..."] if options.programs != PROGRAMS else []
     words += [f"--{name} {getattr(options, name.replace('-', '_'))}" for name, *_ in NUMBER_OPTIONS]
     words += [f"--workloads {options.workloads}"] if options.workloads else []
     releases = [system.kafka_release for system in systems if system.is_kafka]
@@ -169,14 +198,18 @@ def prepare_directory() -> Path:
 
 def run(options: argparse.Namespace) -> None:
     remarks: dict[str, str] = {}
-    workloads, systems = chosen_workloads(options, remarks), chosen_systems(options, remarks)
+    workloads = chosen_workloads(options, remarks)
+    has_link = [bool(each.link) for each in workloads]
+    quokka = System(QUOKKA, options.programs)
+    systems = [quokka] if all(has_link) else chosen_systems(options, remarks)
+    mirror_maker = chosen_mirror_maker(options, remarks) if any(has_link) else None
     for subject, remark in remarks.items():
         say(f"{subject}: {remark}")
     about = conditions(options, systems) | remarks
     about["not complete"] = "the run ended early, so workloads or rounds are missing"
     directory = prepare_directory()
     zookeeper = Zookeeper(directory)
-    runner = Runner(options, directory, zookeeper, systems)
+    runner = Runner(options, directory, zookeeper, systems, mirror_maker)
     try:
         zookeeper.wait_until_ready(zookeeper.serves)
         runner.run(workloads, lambda: write_results(runner.results, about, directory))

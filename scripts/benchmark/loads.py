@@ -57,7 +57,7 @@ def librdkafka_application(job: Job) -> Figures:
     assert job.topic
     cluster = job.cluster
     words = (cluster.bootstrap(), job.topic.name, job.topic.partitions, job.rate, job.seconds)
-    command = [str(APPLICATION), *map(str, words)]
+    command = [str(cluster.programs / APPLICATION), *map(str, words)]
     log = cluster.home / "application.log"
     os.sync()
     disk = disk_counters(cluster.home)

@@ -5,11 +5,12 @@ import json
 import statistics
 from pathlib import Path
 
+from .mirror_maker import MIRROR_MAKER
 from .results import Results, Row
 from .systems import BASELINE, QUOKKA
 from .workloads import SECTIONS, Figure
 
-COLOURS = ("#2f6f9f", "#c9973f", "#a8552f", "#8a8a8a")
+COLOURS = ("#2f6f9f", "#c9973f", "#a8552f", "#8a8a8a", "#5f8f4f")
 
 
 def _shown(values: list[float], digits: int) -> str:
@@ -52,6 +53,8 @@ def section(results: Results, rows: list[Row]) -> str:
     """Returns the table of these rows, followed by its notes."""
     groups = [("ratio", results.kafkas)] if results.kafkas else []
     groups += [("ratio to baseline", [BASELINE])] if results.has_baseline else []
+    if rows[0].workload.link:
+        groups = [("ratio", [MIRROR_MAKER])]
     header = ["workload", "figure", QUOKKA]
     for ratio, peers in groups:
         header += [*peers, ratio]
@@ -81,10 +84,11 @@ def tables(results: Results, conditions: dict[str, str]) -> str:
 def plot(results: Results) -> str:
     """Draws a bar for each figure and system, scaled to the largest value in its row."""
     systems = [QUOKKA, *results.kafkas, *([BASELINE] if results.has_baseline else [])]
+    systems += [MIRROR_MAKER] if any(MIRROR_MAKER in row.rounds for row in results.rows) else []
     colours = {system: COLOURS[number % len(COLOURS)] for number, system in enumerate(systems)}
     parts, y = [], 40
     for number, (system, colour) in enumerate(colours.items()):
-        x = 420 + 110 * number
+        x = 310 + 110 * number
         parts.append(f'<rect x="{x}" y="10" width="12" height="12" fill="{colour}"/>')
         parts.append(f'<text x="{x + 18}" y="20">{html.escape(system)}</text>')
     for row in results.rows:

@@ -3,27 +3,23 @@
 import argparse
 import contextlib
 import os
-import sys
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from .cluster import Cluster, Layout
+from .links import LinkJob
 from .loads import Job
 from .machine import compiler_seconds, foreign_seconds
 from .results import Results, Row
 from .rules import Figures, WarmUpStep, is_sustained, is_warm
-from .servers import BenchError, Zookeeper
+from .servers import BenchError, Zookeeper, say
 from .systems import BASELINE, QUOKKA, System
 from .workloads import Workload
 
 WARM_UP_STEP_SECONDS = 2
 LONG_WARM_UP_FACTOR = 4
 RATE_HALVINGS_MAX = 3
-
-
-def say(text: str) -> None:
-    print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr)
 
 
 def shared_layout(workload: Workload, system: System) -> Layout:
@@ -42,7 +38,9 @@ class Runner:
         directory: Path,
         zookeeper: Zookeeper,
         systems: list[System],
+        mirror_maker: System | None,
     ) -> None:
+        self.mirror_maker = mirror_maker
         self.options, self.directory = options, directory
         self.zookeeper, self.systems = zookeeper, systems
         self.results = Results(
@@ -58,6 +56,8 @@ class Runner:
             self.results.rows.append(row)
             if workload.scenario:
                 self._run_scenario(row)
+            elif workload.link:
+                self._run_link(row)
             else:
                 self._warm_up_all(row)
                 self._run_load(row)
@@ -67,6 +67,9 @@ class Runner:
     def close(self) -> None:
         while self._clusters:
             self._clusters.popitem()[1].close()
+
+    def _new_cluster(self, system: System, layout: Layout) -> Cluster:
+        return Cluster(system, layout, self.zookeeper, self.directory, self.options.programs)
 
     def _systems_of(self, row: Row) -> list[System]:
         if row.workload.store:
@@ -101,7 +104,7 @@ class Runner:
         for number, system in self._turns(row, self.options.rounds):
             if system.is_kafka and number > 1:  # one round takes it up to several minutes
                 continue
-            cluster = Cluster(system, layout, self.zookeeper, self.directory)
+            cluster = self._new_cluster(system, layout)
             with self._recording_failure(row, system), contextlib.closing(cluster):
                 os.sync()
                 cluster.start()
@@ -110,13 +113,30 @@ class Runner:
                 )
                 row.rounds.setdefault(system.name, []).append(figures)
 
+    def _run_link(self, row: Row) -> None:
+        assert row.workload.link
+        quokka = next(system for system in self.systems if system.name == QUOKKA)
+        job = LinkJob(
+            lambda layout: self._new_cluster(quokka, layout),
+            self.mirror_maker,
+            self.options,
+            row.rate,
+        )
+        say(f"{row.workload.name}: starting")
+        with self._recording_failure(row, quokka):
+            row.workload.link(job)
+        row.rounds, row.warm_up_seconds = job.rounds, job.warm_up_seconds
+        row.still_warming = job.still_warming
+        row.failures |= job.failures
+        self.results.foreign_shares += job.foreign_shares
+
     @contextlib.contextmanager
     def _turn_of(self, workload: Workload, system: System) -> Iterator[Cluster]:
         """Starts or resumes the system's cluster, with the workload's topic."""
         layout = shared_layout(workload, system)
         cluster = self._clusters.get((system, layout))
         if cluster is None:
-            cluster = Cluster(system, layout, self.zookeeper, self.directory)
+            cluster = self._new_cluster(system, layout)
             self._clusters[system, layout] = cluster
             cluster.start()
         with cluster.resumed():

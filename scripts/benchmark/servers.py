@@ -6,6 +6,7 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -20,6 +21,10 @@ _used_ports: set[int] = set()
 
 class BenchError(Exception):
     """A measurement cannot be made. The message is for the user."""
+
+
+def say(text: str) -> None:
+    print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr)
 
 
 def free_port() -> int:

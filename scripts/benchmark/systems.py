@@ -8,8 +8,7 @@ from pathlib import Path
 from .servers import TREE, BenchError
 
 PROGRAMS = TREE / "build/shipped"
-TOOLS = PROGRAMS / "quokka-tools"
-APPLICATION = PROGRAMS / "integration-tests/application/application"
+TOOLS, APPLICATION = "quokka-tools", "integration-tests/application/application"  # below PROGRAMS
 QUOKKA, BASELINE = "Quokka", "baseline"
 KRAFT_RELEASE = "4.4.0"
 KAFKA_HEAP = "-Xms1G -Xmx1G"

@@ -11,9 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 from .cluster import Cluster, Topic
 from .rules import Figures
-from .servers import BenchError, known_brokers, output_of, wait_until
+from .servers import BenchError, known_brokers, wait_until
 from .stores import Store, new_store
-from .systems import TOOLS
 
 PARTITIONS = 2
 SEGMENTS = f"segment.bytes={64 << 20}"
@@ -43,8 +42,7 @@ def _restarted_with_store(cluster: Cluster, scheme: str) -> Iterator[Store]:
 
 
 def _offsets(cluster: Cluster, topic: Topic, which: str) -> list[int]:
-    tool = [str(TOOLS), "kafka-get-offsets", "--bootstrap-server", cluster.bootstrap()]
-    lines = output_of([*tool, "--topic", topic.name, "--time", which]).split()
+    lines = cluster.run_tool("kafka-get-offsets", "--topic", topic.name, "--time", which).split()
     return [int(line.rsplit(":", 1)[1]) for line in lines]
 
 

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 from functools import partial
 
-from . import scenarios, tiering
+from . import links, scenarios, tiering
 from .cluster import Topic
 from .loads import Load, beside_a_disk_reader, generated, librdkafka_application
 
@@ -11,7 +11,7 @@ FILL_MEGABYTES = 537  # 512 MiB, which exceeds the CPU caches
 DISK_READER_MEGABYTES = 2000
 
 # The sections of the report, in its order.
-SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS, TIERING = (
+SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS, TIERING, LINKS = (
     "librdkafka applications",
     "Throughput",
     "Replication and latency",
@@ -20,6 +20,7 @@ SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS, TI
     "Scaling",
     "Startup, many partitions, recovery and failover",
     "Tiered storage",
+    "Links",
 )
 
 
@@ -34,7 +35,7 @@ class Figure:
 
 @dataclass(frozen=True)
 class Workload:
-    """Has either a load, which runs on a shared and warm cluster, or a scenario."""
+    """Has a load, which runs on a shared and warm cluster, a scenario, or a link measurement."""
 
     name: str
     title: str  # may contain {rate}, and {partitions} for the option --partitions
@@ -42,6 +43,7 @@ class Workload:
     figures: tuple[Figure, ...]
     load: Load | None = None
     scenario: scenarios.Scenario | None = None
+    link: links.LinkMeasurement | None = None
     brokers: int = 1
     topic: Topic | None = None  # without it, `quokka bench` creates one for each measurement
     rate: int = 0  # records per second
@@ -128,6 +130,41 @@ def _tiering(scheme: str, store: str) -> list[Workload]:
     return [
         Workload(name, title, TIERING, figures, scenario=partial(measure, scheme), store=scheme)
         for name, title, figures, measure in rows
+    ]
+
+
+def _links() -> list[Workload]:
+    def link(name: str, title: str, measure: links.LinkMeasurement, *figures: Figure) -> Workload:
+        return Workload(f"link-{name}", title, LINKS, figures, link=measure)
+
+    backlog = "a backlog of 1 KiB records"
+    added = Figure("added_percent", "% of a CPU added")
+    lag = link("lag", "{rate:,} records/s of 1 KiB", links.lag, P50, P99, added)
+    return [
+        link("backlog", backlog, partial(links.backlog, "none"), *READING),
+        link("backlog-lz4", f"{backlog} with lz4", partial(links.backlog, "lz4"), *READING),
+        replace(lag, rate=10000),
+        link(
+            "distance",
+            "a backlog over a round trip of 100 ms",
+            links.distance,
+            MEGABYTES,
+            Figure("first_seconds", "s of that until the first records", 2),
+            Figure("proxy", "MB/s of a plain stream through the proxy", 0, True),
+        ),
+        link(
+            "memory",
+            "the destination's peak resident memory",
+            links.memory,
+            Figure("small", "MiB with the backlog", 0),
+            Figure("large", f"MiB with {links.LARGE_BACKLOG_FACTOR} times the backlog", 0),
+        ),
+        link(
+            "failover",
+            "{partitions:,} partitions after kill -9 of the source",
+            links.failover,
+            Figure("seconds", "s of `quokka link failover`", 2),
+        ),
     ]
 
 
@@ -263,4 +300,5 @@ def all_workloads(partitions: int) -> list[Workload]:
         _fail_over("fail-over", "{partitions:,} partitions with 2 replicas", scenarios.fail_over),
         *_tiering("s3", "SeaweedFS"),
         *_tiering("file", "a directory"),
+        *_links(),
     ]

@@ -44,16 +44,16 @@ def _batch() -> bytes:
     return struct.pack(">qi", 0, len(rest)) + rest
 
 
-def _string(text: str) -> bytes:
+def wire_string(text: str) -> bytes:
     return struct.pack(">h", len(text)) + text.encode()
 
 
-def _send(connection: socket.socket, api: tuple[int, int], body: bytes) -> None:
-    request = struct.pack(">hhi", *api, 0) + _string("write-probe") + body
+def send_request(connection: socket.socket, api: tuple[int, int], body: bytes) -> None:
+    request = struct.pack(">hhi", *api, 0) + wire_string("write-probe") + body
     connection.sendall(struct.pack(">i", len(request)) + request)
 
 
-class _Response:
+class Response:
     """Receives a response, and reads the fields after its header in their order."""
 
     def __init__(self, connection: socket.socket) -> None:
@@ -68,6 +68,11 @@ class _Response:
 
     def count(self) -> int:
         return self.take("i")[0]
+
+    def take_bytes(self) -> bytes:
+        length = max(self.count(), 0)
+        self._position += length
+        return self._content[self._position - length : self._position]
 
     def skip_string(self) -> None:
         length = self.take("h")[0]
@@ -88,8 +93,10 @@ class WriteProbe:
         """Returns the partitions as the first broker describes them, or none if it fails."""
         with contextlib.suppress(OSError, struct.error):
             with self._connect(next(iter(self.ports))) as connection:
-                _send(connection, METADATA, struct.pack(">i", 1) + _string(self.topic) + b"\0")
-                response = _Response(connection)
+                send_request(
+                    connection, METADATA, struct.pack(">i", 1) + wire_string(self.topic) + b"\0"
+                )
+                response = Response(connection)
             response.take("4x")  # the throttle time
             for _ in range(response.count()):  # the id, host, port and rack of each broker
                 for _ in range(2):
@@ -109,21 +116,21 @@ class WriteProbe:
             return found
         return {}
 
-    def _write(self, partitions: set[int]) -> set[int]:
+    def write_once(self, partitions: set[int]) -> set[int]:
         """Sends one request to each leader. Returns the partitions that accepted their record."""
         by_leader = defaultdict(list)
         for index, state in self.states().items():
             if index in partitions and state.leader in self.ports:
                 by_leader[state.leader].append(index)
         batch, accepted = _batch(), set()
-        head = struct.pack(">hhii", -1, -1, PRODUCE_TIMEOUT_MS, 1) + _string(self.topic)
+        head = struct.pack(">hhii", -1, -1, PRODUCE_TIMEOUT_MS, 1) + wire_string(self.topic)
         with contextlib.suppress(OSError, struct.error), contextlib.ExitStack() as stack:
             connections = [stack.enter_context(self._connect(leader)) for leader in by_leader]
             for connection, indexes in zip(connections, by_leader.values(), strict=True):
                 records = b"".join(struct.pack(">ii", each, len(batch)) + batch for each in indexes)
-                _send(connection, PRODUCE, head + struct.pack(">i", len(indexes)) + records)
+                send_request(connection, PRODUCE, head + struct.pack(">i", len(indexes)) + records)
             for connection in connections:
-                response = _Response(connection)
+                response = Response(connection)
                 response.take("4x")  # the number of topics
                 response.skip_string()
                 results = [response.take("ih24x") for _ in range(response.count())]
@@ -133,7 +140,7 @@ class WriteProbe:
     def write_to_all(self, partitions: set[int]) -> None:
         """Returns as soon as each of the partitions has acknowledged a record."""
         began, pending = time.monotonic(), set(partitions)
-        while pending := pending - self._write(pending):
+        while pending := pending - self.write_once(pending):
             elapsed = time.monotonic() - began
             if elapsed > PROBE_SECONDS_MAX:
                 raise BenchError(
