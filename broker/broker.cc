@@ -19,6 +19,7 @@
 #include "broker/dashboard/detail_pages.h"
 #include "broker/dashboard/group_pages.h"
 #include "broker/dashboard/insight_pages.h"
+#include "broker/dashboard/links_page.h"
 #include "broker/disk/cold_read_pool.h"
 #include "broker/disk/posix_disk.h"
 #include "broker/handlers/dispatch.h"
@@ -388,6 +389,9 @@ Status Broker::Parts::start_admin() {
   detail_pages->add_to(pages, private_pages);
   pages["/api/balance"] = [this](const std::string& query) {
     return balance_page(node.context().services().get<Balancer>(), *page_threads, query);
+  };
+  pages["/api/links"] = [this](const std::string& query) {
+    return links_page(node.context().services().get<ClusterLinks>(), *page_threads, query);
   };
   AdminSettings settings;
   settings.host = config.quokka_admin_host;

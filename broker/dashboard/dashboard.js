@@ -2,7 +2,7 @@
 //
 //   #search=orders    the overview        #group=billing    a consumer group
 //   #topic=orders     a topic             #broker=2         a broker
-//   #balance          the balancer
+//   #balance          the balancer        #links=orders     the links, and their matching mirrors
 //
 // A page is an object {place, open(address), title(), refresh(histories)}. `histories` is a promise
 // that settles when known.js has the latest samples.
@@ -11,7 +11,8 @@ import {brokerPage} from './broker_page.js';
 import {addressOf, name} from './cells.js';
 import {groupPage} from './group_page.js';
 import {showHealth} from './health.js';
-import {known, updateHistories} from './known.js';
+import {known, updateHasLinks, updateHistories} from './known.js';
+import {linksPage} from './links_page.js';
 import {overviewPage} from './overview_page.js';
 import {RequestFailed, ask} from './requests.js';
 import {at, show} from './rows.js';
@@ -19,7 +20,13 @@ import {topicPage} from './topic_page.js';
 
 const INTERVAL = 5000;
 const INTERVAL_AFTER_CHANGE = 500;
-const PAGES = {topic: topicPage, group: groupPage, broker: brokerPage, balance: balancePage};
+const PAGES = {
+  topic: topicPage,
+  group: groupPage,
+  broker: brokerPage,
+  balance: balancePage,
+  links: linksPage,
+};
 
 let page = overviewPage;
 let heardAt = null; // the last time that the broker responded
@@ -66,6 +73,11 @@ async function askReport() {
   updateHealth();
 }
 
+async function askLinks() {
+  await failureOf(updateHasLinks());
+  at('links-entry').hidden = !known.hasLinks;
+}
+
 const incidentTitles = () => (known.report?.incidents ?? []).map(({title}) => title).join();
 
 async function refresh() {
@@ -77,7 +89,7 @@ async function refresh() {
     hasFailed = Boolean(await failureOf(askCluster()));
     if (hasFailed || thisRound !== round) return;
     const histories = updateHistories();
-    await Promise.all([askReport(), failureOf(histories), page.refresh(histories)]);
+    await Promise.all([askReport(), askLinks(), failureOf(histories), page.refresh(histories)]);
   } finally {
     updateHealth();
     // The tables may have been read just before the change that the headline reports.

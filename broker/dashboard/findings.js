@@ -19,7 +19,13 @@ const TITLES = {
   'group-behind': 'Consumer lag',
   'group-rebalances-often': 'Frequent rebalances',
   'group-rebalancing': 'Rebalance in progress',
+  'link-incomplete': 'A link is incomplete',
+  'link-sync': 'A sync of a link fails',
   'log-not-cleaned': 'Compaction has stopped',
+  'mirror-lag': 'A mirror is behind its source',
+  'mirror-paused': 'A mirror is paused',
+  'mirror-stalled': 'A mirror makes no progress',
+  'mirror-stopped': 'A mirror has stopped',
   'no-fast-failover': 'Failover waits for the ZooKeeper session timeout',
   'recent-failover': 'Failover in the last hour',
   'registration-lost': 'A broker has lost its registration',
@@ -51,6 +57,10 @@ const TITLES = {
 function subjectLink({kind, subject}) {
   if (/^(group|queue)-/.test(kind) && subject.startsWith('group '))
     return groupLink(subject.replace(/^group /, ''));
+  if (/^(link|mirror)-/.test(kind)) {
+    const isTopic = subject.startsWith('topic ');
+    return isTopic ? topicLink(subject.replace(/^topic /, '')) : {...name(subject), link: '#links'};
+  }
   const broker = /^broker (\d+)$/.exec(subject);
   if (broker) return brokerLink(broker[1], subject);
   const partition = kind !== 'topic-not-deleted' && /^([\w.-]+)-\d+$/.exec(subject);

@@ -10,6 +10,7 @@ export const known = {
   histories: new Map(), // maps a broker to its samples of the last hour, oldest first
   brokersWithoutHistory: [],
   interval: 10000, // between samples
+  hasLinks: false,
 };
 
 const hasIncident = (wanted, broker) =>
@@ -73,4 +74,13 @@ export async function updateHistories() {
   for (const [broker, samples] of histories) histories.set(broker, samples.filter(isRecent));
   known.interval = response.interval_ms;
   known.brokersWithoutHistory = response.missing_brokers;
+}
+
+let linksCheckedAt = 0;
+
+// The check costs the broker nothing unless there are mirrors, so only then is it made less often.
+export async function updateHasLinks() {
+  if (known.hasLinks && Date.now() - linksCheckedAt < 60e3) return;
+  known.hasLinks = (await ask('api/links', {lag: false, limit: 0})).links.length > 0;
+  linksCheckedAt = Date.now();
 }

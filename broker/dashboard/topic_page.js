@@ -15,8 +15,9 @@ import {
   unknown,
 } from './cells.js';
 import {isOnlyCopying, isSilent} from './known.js';
+import {mirrorNotice} from './links_page.js';
 import {recordViewer} from './record_viewer.js';
-import {Loader, ask, withQuery} from './requests.js';
+import {Loader, RequestFailed, ask, withQuery} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
 import {bytes, count, counted, duration} from './words.js';
 
@@ -24,6 +25,7 @@ let topic = null;
 let showsRecords = false;
 let described = null; // the response of /api/topic
 let groups = null; // the response of /api/groups
+let mirrorLink = null; // the entry of /api/links that has the topic as a read-only mirror
 
 const partitionTable = new Table(
   at('topic-partitions'),
@@ -176,6 +178,35 @@ function loadGroups() {
   });
 }
 
+function showMirror() {
+  const mirror = mirrorLink?.mirrors[0];
+  const severity = {stopped: 'error', stalled: 'warning'}[mirror?.state] ?? '';
+  Object.assign(at('topic-mirror'), {hidden: !mirror, className: `box ${severity}`});
+  if (mirror) show(at('topic-mirror'), mirrorNotice(mirrorLink, mirror));
+}
+
+const linkWithMirror = ({links}) =>
+  links.find(({mirrors}) => mirrors.some(({state}) => state !== 'promoted'));
+
+// Only the lag needs the controller, so the page of an ordinary topic does not ask it.
+async function loadMirror() {
+  const asked = topic;
+  let link = mirrorLink;
+  try {
+    link ??= linkWithMirror(await ask('api/links', {topic: asked, lag: false}));
+    if (link) link = linkWithMirror(await ask('api/links', {topic: asked, link: link.name}));
+  } catch (error) {
+    if (!(error instanceof RequestFailed)) throw error;
+    if (error.status === 404) link = null;
+    const problem = `The state of the mirror is unknown. ${error.message}`;
+    const unknownState = {state: 'unknown', lag_records: -1, lag_ms: -1, problem};
+    if (link) Object.assign(link.mirrors[0], unknownState);
+  }
+  if (asked !== topic) return;
+  mirrorLink = link;
+  showMirror();
+}
+
 export const topicPage = {
   place: at('topic-page'),
   title: () => topic,
@@ -183,7 +214,8 @@ export const topicPage = {
   open(address) {
     if (address.get('topic') !== topic) {
       topic = address.get('topic');
-      described = null;
+      described = mirrorLink = null;
+      showMirror();
       topicLoader.clear();
       groupLoader.clear();
     }
@@ -201,5 +233,5 @@ export const topicPage = {
   },
 
   reportChanged: showTopic,
-  refresh: () => Promise.all([loadTopic(), showsRecords || loadGroups()]),
+  refresh: () => Promise.all([loadTopic(), loadMirror(), showsRecords || loadGroups()]),
 };

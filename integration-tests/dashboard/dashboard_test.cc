@@ -82,6 +82,47 @@ TEST_F(DashboardTest, TheBalancePageShowsSharesAndMoves) {
   expect_that_it_fits_a_phone();
 }
 
+TEST_F(DashboardTest, LinksAndMirrorsAppearOnlyIfTheClusterHasThem) {
+  fill("mirrored", {"a"});
+  browser().resize(360, 800);
+  open(1, "links");
+  ASSERT_TRUE(shows("#links-none", "The cluster has no links."));
+  EXPECT_EQ(browser().text("#links-entry"), "");
+  // The page's next requests get a link with two mirrors.
+  browser().run(std::string("const markup = `") + kMarkup + R"(`;
+    const realFetch = window.fetch;
+    window.fetch = async (url, options) => {
+      if (!url.pathname.endsWith('/links')) return realFetch(url, options);
+      const lag = {lag_records: 1234, lag_ms: 7000};
+      const mirror = {...lag, source_topic: markup, partition_count: 1, problem: ''};
+      const wanted = url.searchParams.get('topic') ?? url.searchParams.get('search') ?? '';
+      const mirrors = [{...mirror, topic: 'mirrored', state: 'stopped', problem: markup},
+                       {...mirror, topic: 'other', state: 'mirroring', lag_records: -1}]
+          .filter(({topic}) => topic.includes(wanted));
+      const link = {...lag, name: 'east', state: 'active', source_cluster_id: markup, mirrors,
+                    options: {source_servers: 'source:9092'}, security: 'SSL', warnings: [],
+                    syncs: [{name: 'configs', age_ms: 3000, error: markup}],
+                    mirrors_total: 5000, states: {mirroring: 4999, stopped: 1}};
+      return new Response(JSON.stringify({links: [link]}));
+    };
+    document.dispatchEvent(new Event('visibilitychange'));)");
+  ASSERT_TRUE(shows("#links-list", "lag in records: 1,234 · lag in time: 7 s"));
+  EXPECT_TRUE(shows("#links-entry", "Links"));
+  EXPECT_TRUE(shows("#links-list", "Age of the syncs: configs 3 s"));
+  EXPECT_TRUE(shows("#links-list", "mirroring\tunknown\t7 s"));
+  EXPECT_TRUE(shows("#links-list", "The table shows 2 of 5,000."));
+  for (const char* place : {"#links-list .facts", "#links-list li", "#links-list tr.broken"})
+    EXPECT_TRUE(shows(place, kMarkup));
+  expect_that_it_fits_a_phone();
+
+  browser().follow_link("mirrored");
+  ASSERT_TRUE(shows("#topic-mirror", std::string("read-only mirror of ") + kMarkup));
+  EXPECT_TRUE(shows("#topic-mirror", "stopped · lag in records: 1,234"));
+  expect_that_it_fits_a_phone();
+  browser().follow_link("east");
+  EXPECT_TRUE(shows("#links-list", "The table shows 1 of"));
+}
+
 TEST_F(DashboardTest, LinksLeadToEveryPageAndNamesStayText) {
   const std::string topic(249, 'x');
   fill(topic, {"a", "b", "c", "d", kMarkup});
