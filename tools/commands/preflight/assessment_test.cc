@@ -136,6 +136,27 @@ TEST_F(PreflightTest, TheWayBackWarnsOfBalancerStateThatKafkaIgnores) {
             "broker-decommissioned broker 1, broker-in-maintenance broker 2, ");
 }
 
+TEST_F(PreflightTest, MirrorsBlockTheWayBackUntilTheyArePromoted) {
+  go_back({3, 9}, KafkaRelease{3, 9});
+  links::LinkReport& link = cluster().links.emplace_back();
+  link.name = "east";
+  link.mirrors = {{.topic = "done", .state = "promoted"}, {.topic = "orders"}};
+  for (const char* state : {"creating", "reversing", "mirroring", "promoting"}) {
+    link.mirrors[1].state = state;
+    EXPECT_THAT(findings(), ElementsAre("error link-mirrors: link east")) << state;
+    EXPECT_EQ(assessed().verdict, Verdict::blocked);
+  }
+  EXPECT_THAT(assessed().problems.front().cause, HasSubstr("not promoted: orders."));
+  link.mirrors.resize(1001, {.topic = "t", .state = "mirroring"});
+  EXPECT_THAT(assessed().problems.front().cause, HasSubstr(": orders, t, t, t, t, and 995 more."));
+
+  link.mirrors.resize(1);
+  EXPECT_THAT(findings(), ElementsAre("warning link-active: link east"));
+  link.state = links::LinkState::ended;
+  EXPECT_THAT(findings(), IsEmpty());
+  EXPECT_EQ(assessed().verdict, Verdict::ready);
+}
+
 TEST_F(PreflightTest, ReplacesTheControllerLast) {
   EXPECT_THAT(findings(), IsEmpty());
   EXPECT_EQ(assessed().verdict, Verdict::ready);

@@ -9,6 +9,7 @@
 #include "tools/commands/preflight/config_rules.h"
 #include "tools/commands/preflight/findings.h"
 #include "tools/commands/preflight/kafka4_rules.h"
+#include "tools/commands/preflight/link_rules.h"
 
 namespace quokka::preflight_tool {
 namespace {
@@ -214,6 +215,7 @@ void check_cluster(const ClusterFacts& cluster, const Intent& intent, const Rout
   if (route.way == Way::live) check_stops(cluster, route, problems);
   check_topics(cluster, intent, route, problems);
   if (cluster.balancer) check_balancer_for_kafka(*cluster.balancer, problems);
+  check_links_for_kafka(cluster.links, problems);
   if (route.target) {
     check_groups_for_kafka(cluster, *route.target, problems);
     check_kafka4_features(cluster, problems);

@@ -15,6 +15,7 @@
 #include "protocol/messages/list_partition_reassignments.h"
 #include "tools/cli/client_tool.h"
 #include "tools/commands/balance/balancer_client.h"
+#include "tools/commands/link/link_client.h"
 #include "tools/commands/metadata_view.h"
 #include "tools/commands/preflight/findings.h"
 
@@ -75,6 +76,7 @@ class ClusterSurvey {
     read_reassignments();
     if (intent.is_back) {
       read_balancer();
+      read_links();
       read_group_configs();
     }
     find_hidden_topics();
@@ -264,10 +266,24 @@ class ClusterSurvey {
         cluster_.reassignments.push_back({std::string(topic.name), partition.partition_index});
   }
 
-  void read_balancer() {
+  bool has_quokka_controller() const {
     const auto controller =
         std::ranges::find(cluster_.brokers, cluster_.view->controller(), &BrokerFacts::id);
-    if (controller == cluster_.brokers.end() || controller->kind != BrokerKind::quokka) return;
+    return controller != cluster_.brokers.end() && controller->kind == BrokerKind::quokka;
+  }
+
+  void read_links() {
+    if (!has_quokka_controller()) return;
+    Result<links::LinksReport> report =
+        query_links(client_, {.detail = links::LinkQuery::Detail::stored});
+    if (report)
+      cluster_.links = std::move(report->links);
+    else if (report.code() != ErrorCode::UNSUPPORTED_VERSION)
+      add_gap("cluster", "The links", report.error(), kDescribeCluster);
+  }
+
+  void read_balancer() {
+    if (!has_quokka_controller()) return;
     Result<BalanceReport> status = query_balancer(client_, BalanceQuery::status);
     if (status)
       cluster_.balancer = *std::move(status);

@@ -10,6 +10,7 @@
 
 #include "coord/balance/report.h"
 #include "coord/causes/problem.h"
+#include "coord/link/command.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/properties.h"
 #include "protocol/client/host_port.h"
@@ -70,6 +71,7 @@ struct ClusterFacts {
   std::vector<std::string> groups_with_configs;
   std::vector<TopicPartition> reassignments;
   std::optional<BalanceReport> balancer;  // only for the way back, if the controller has one
+  std::vector<links::LinkReport> links;   // only for the way back, and without lag
 };
 
 // One entry of log.dirs.
