@@ -227,6 +227,39 @@ groups:
         annotations:
           summary: >-
             {{ $labels.instance }} cannot delete the objects of a deleted topic
+      # Only Quokka has the metrics of these three alerts. They fire once for each link, because a
+      # lost source affects all its topics.
+      - alert: KafkaMirrorStopped
+        expr: sum by (job, link) (kafka_server_link_stoppedpartitions) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Partitions of link {{ $labels.link }} that have stopped mirroring: {{ $value }}.
+            `quokka explain` shows the cause
+      # The lag also grows while the source cannot be reached.
+      - alert: KafkaMirrorBehind
+        expr: >-
+          max by (job, link) (
+            kafka_server_link_lagseconds
+            unless kafka_server_link_paused == 1
+            unless kafka_server_link_stoppedpartitions > 0
+          ) > 60
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Link {{ $labels.link }} is {{ $value | humanizeDuration }} behind its source.
+            `quokka link status` shows the topics
+      # The threshold must be above the --sync-interval-ms of every link.
+      - alert: KafkaLinkSyncFails
+        expr: max by (job, link, sync) (kafka_server_link_syncageseconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Link {{ $labels.link }} has not copied {{ $labels.sync }} for
+            {{ $value | humanizeDuration }}. `quokka link status` shows the cause
       - alert: KafkaUncleanablePartitions
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 10m

@@ -25,6 +25,7 @@
 namespace quokka {
 namespace {
 
+using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using AlertNames = std::set<std::string>;
 
@@ -58,6 +59,19 @@ std::multimap<std::string, std::string> grafana_queries() {
           std::regex_replace(variable.at_pointer("/query/query").as_string().c_str(), label_values,
                              "count by ($2) ($1)"));
   return queries;
+}
+
+bool is_about_links(const std::pair<const std::string, std::string>& query) {
+  return query.second.find("kafka_server_link_") != std::string::npos;
+}
+
+// Waits until each query has a result.
+void expect_data(const Prometheus& prometheus, std::multimap<std::string, std::string> queries) {
+  prometheus_shows([&] {
+    std::erase_if(queries, [&](const auto& each) { return prometheus.count(each.second) > 0; });
+    return queries.empty();
+  });
+  EXPECT_THAT(queries, IsEmpty());
 }
 
 class PrometheusTest : public ::testing::Test {
@@ -114,13 +128,20 @@ class AlertsTest : public PrometheusTest {
     producer.send("orders", 0, "value");
     producer.flush_all_delivered();
   }
-  // Executes a command of the balancer. The exit status of a blocked command does not matter here.
+  // Executes a command. The exit status of a blocked command does not matter here.
   static void run_tool(std::vector<std::string> command) {
     command.insert(command.begin(), program_directory() + "/quokka-tools");
     command.insert(command.end(), {"--execute", "--bootstrap-server", cluster->bootstrap()});
     Child tool;
     tool.start(command, cluster->directory() + "/tool.log");
     tool.wait(kAlertTimeoutMs);
+  }
+  // Returns what a command prints, whatever its exit status is.
+  static std::string report_of(std::vector<std::string> command) {
+    command.insert(command.begin(), {"/bin/sh", "-c", R"("$0" "$@" || true)",
+                                     program_directory() + "/quokka-tools"});
+    command.insert(command.end(), {"--bootstrap-server", cluster->bootstrap()});
+    return output_of(command);
   }
   static void set_reserve(int broker, double share_of_free) {
     const auto free = static_cast<double>(std::filesystem::space(cluster->directory()).available);
@@ -284,14 +305,10 @@ TEST_F(PrometheusTest, KafkaBrokerSuspectedWhenABrokerFreezes) {
 
 TEST_F(AlertsTest, AHealthyClusterFillsTheGrafanaDashboardAndFiresNothing) {
   produce_order();
-  std::multimap<std::string, std::string> without_data = grafana_queries();
-  ASSERT_GE(without_data.size(), 20U);
-  prometheus_shows([&] {
-    std::erase_if(without_data,
-                  [](const auto& each) { return prometheus->count(each.second) > 0; });
-    return without_data.empty();
-  });
-  EXPECT_THAT(without_data, IsEmpty());
+  std::multimap<std::string, std::string> queries = grafana_queries();
+  std::erase_if(queries, is_about_links);
+  ASSERT_GE(queries.size(), 20U);
+  expect_data(*prometheus, queries);
   // ALERTS includes pending alerts, so the result does not depend on the `for` durations.
   EXPECT_TRUE(prometheus_shows([] { return prometheus->count("max_over_time(ALERTS[2s])") == 0; }))
       << prometheus->state();
@@ -384,6 +401,44 @@ TEST_F(AlertsTest, KafkaBalancerMoveStalledWhenItsTargetStops) {
                {"KafkaBrokerDown", "KafkaUnderReplicatedPartitions"});
   cluster->start_all_brokers();
   run_tool({"balance", "--cancel"});
+}
+
+// This is the only test here with a source cluster, so it also checks the other views of a link.
+TEST_F(AlertsTest, KafkaMirrorStoppedWhenTheSourceTopicIsDeleted) {
+  const LocalCluster source({.brokers = 1, .session_timeout_ms = 10'000});
+  KafkaAdmin source_admin(source.bootstrap());
+  source_admin.create_topic_and_wait("outage", 1, 1);
+  KafkaProducer producer(source.bootstrap());
+  producer.send("outage", 0, "value");
+  producer.flush_all_delivered();
+  run_tool({"link", "create", "--name", "east", "--source-bootstrap-server", source.bootstrap(),
+            "--topic", "outage", "--sync-interval-ms", "1000", "--wait"});
+  std::multimap<std::string, std::string> queries = grafana_queries();
+  std::erase_if(queries, std::not_fn(is_about_links));
+  ASSERT_GE(queries.size(), 4U);
+  queries.emplace("KafkaMirrorBehind", "kafka_server_link_lagseconds and kafka_server_link_paused");
+  expect_data(*prometheus, queries);
+  EXPECT_THAT(report_of({"explain", "--topic", "outage"}), HasSubstr("read-only mirror"));
+  EXPECT_THAT(report_of({"preflight", "--back", "--json"}), HasSubstr("link-mirrors"));
+
+  source_admin.delete_topic("outage");
+  expect_alert("KafkaMirrorStopped", R"(link east that have stopped mirroring: 1\.)");
+  // This page makes the controller poll the leaders, which `explain` does not.
+  EXPECT_TRUE(prometheus_shows([] {
+    return cluster->page(not_the_controller(), "/api/links").find(R"("states":{"stopped":1})") !=
+           std::string::npos;
+  }));
+  const auto has_stopped = HasSubstr("has stopped");
+  EXPECT_THAT(report_of({"explain"}), has_stopped);
+  EXPECT_THAT(report_of({"explain", "--topic", "outage"}), has_stopped);
+  EXPECT_THAT(report_of({"doctor"}), has_stopped);
+
+  run_tool({"link", "failover", "--name", "east"});
+  EXPECT_THAT(report_of({"preflight", "--back", "--json"}),
+              ::testing::AllOf(HasSubstr("verdict"), ::testing::Not(HasSubstr("link-"))));
+  run_tool({"link", "delete", "--name", "east"});
+  EXPECT_TRUE(
+      prometheus_shows([] { return prometheus->count(R"({job="kafka",link="east"})") == 0; }));
 }
 
 TEST_F(AlertsTest, KafkaNoControllerWhenAllBrokersHang) {
