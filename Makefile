@@ -327,14 +327,14 @@ mixed-program: all $(MIXED_TEST)
 # The test program of any variant starts the brokers of the shipped build.
 RUN_MIXED_TEST = QUOKKA_BIN="$${QUOKKA_BIN:-$(CURDIR)/build/shipped}" \
   QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run_tests.py $(MIXED_TEST)
-# The take-over tests also need these older releases.
-LAY_OUT_KAFKA := integration-tests/mixed/lay-out-kafka.sh build/kafka-tree 2.8.2 2.5.1
+# The tests of take-overs and links also need these releases.
+LAY_OUT_KAFKA := integration-tests/mixed/lay-out-kafka.sh build/kafka-tree 2.8.2 2.5.1 4.4.0
 mixed-test: mixed-program shipped
 	@if why=$$($(LAY_OUT_KAFKA)); \
 	then $(RUN_MIXED_TEST) --timeout 3600; \
 	else echo "mixed-test skipped: $$why"; echo "0 passed, 0 failed, 1 skipped"; fi
 # The form that CI runs. It fails if Kafka's jars cannot be fetched.
-SHORT_MIXED_TESTS := TakeOverTest. \
+SHORT_MIXED_TESTS := TakeOverTest. MigrationGuideTest. \
   $(addprefix TwoQuokkaOneKafka/,MixedTest.WhoeverIsController CoordinatorsTest.AnOpenTransaction)
 short-mixed-test: mixed-program shipped
 	@$(LAY_OUT_KAFKA)
