@@ -74,14 +74,16 @@ void bill_orders(const std::string& bootstrap, int count) {
   consumer->close();
 }
 
-// Includes the records of aborted transactions.
+// Includes the records of aborted transactions. librdkafka reports a missing timestamp as 0 in
+// record format 0, and as -1 in format 2.
 Values stored_records(const std::string& bootstrap, const std::string& topic) {
   Values records;
   for (const KafkaRecord& record :
        records_of(bootstrap, topic, kPartitions, RdKafka::Topic::OFFSET_BEGINNING,
                   {{"isolation.level", "read_uncommitted"}, {"check.crcs", "true"}}))
     records.push_back(fmt::format("{}@{} {} {}", record.partition, record.offset,
-                                  record.timestamp_ms, record.value.value_or("")));
+                                  std::max<int64_t>(record.timestamp_ms, 0),
+                                  record.value.value_or("")));
   std::ranges::sort(records);
   return records;
 }
