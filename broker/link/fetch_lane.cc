@@ -101,29 +101,30 @@ void FetchLane::fetch() {
   });
   is_in_flight_ = true;
   sent_at_ = now;
-  send<FetchResponse>(*connection_, request, version_,
-                      [this, bytes_max = request.max_bytes](Result<Answer<FetchResponse>> got) {
-                        on_response(std::move(got), bytes_max);
-                      });
+  send<FetchResponse>(
+      *connection_, request, version_,
+      scope_.bind([this, bytes_max = request.max_bytes](Result<Answer<FetchResponse>> got) {
+        on_response(std::move(got), bytes_max);
+      }));
   session_.on_sent();
 }
 
 void FetchLane::choose_version() {
   is_in_flight_ = true;
-  send<ApiVersionsResponse>(*connection_, ApiVersionsRequest(), 0,
-                            [this](Result<Answer<ApiVersionsResponse>> response) {
-                              is_in_flight_ = false;
-                              if (!response) {
-                                const Error error = SourceClient::unreachable(response.error());
-                                return release_all(&error);
-                              }
-                              version_ = kFetchVersion;
-                              for (const auto& api : response->message.api_keys)
-                                if (api.api_key == static_cast<int16_t>(ApiKey::FETCH) &&
-                                    has_ids_ && api.max_version >= kFetchWithIdsVersion)
-                                  version_ = kFetchWithIdsVersion;
-                              plan_fetch();
-                            });
+  auto on_versions = [this](Result<Answer<ApiVersionsResponse>> response) {
+    is_in_flight_ = false;
+    if (!response) {
+      const Error error = SourceClient::unreachable(response.error());
+      return release_all(&error);
+    }
+    version_ = kFetchVersion;
+    for (const auto& api : response->message.api_keys)
+      if (api.api_key == static_cast<int16_t>(ApiKey::FETCH) && has_ids_ &&
+          api.max_version >= kFetchWithIdsVersion)
+        version_ = kFetchWithIdsVersion;
+    plan_fetch();
+  };
+  send<ApiVersionsResponse>(*connection_, ApiVersionsRequest(), 0, scope_.bind(on_versions));
 }
 
 void FetchLane::add_to_request(Member& member) {

@@ -87,8 +87,12 @@ std::vector<SealOrder> LinkControl::seal_orders(const Link& link) const {
 
 void LinkControl::poll(std::vector<Uuid> realigned, Task done) {
   const LinkPtr current = link();
-  const LinkOrders orders{current->name, current->revision, true, seal_orders(*current),
-                          std::move(realigned)};
+  const LinkOrders orders{.link = current->name,
+                          .revision = current->revision,
+                          .wants_progress = true,
+                          .seals = seal_orders(*current),
+                          .realigned = std::move(realigned),
+                          .cuts = progress_.cuts()};
   const auto progress = std::make_shared<LinkProgress>();
   const auto gathering = Gathering::begin(
       context_.loop(), scope_.bind([this, progress, done = std::move(done)]() mutable {

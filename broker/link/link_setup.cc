@@ -254,7 +254,7 @@ void LinkSetup::plan_topics() {
 
 void LinkSetup::check_groups() {
   if (!link_.options.copies_offsets) return next();
-  read_source_groups(source_.value(), cluster_, link_.options, false, [this](SourceGroups found) {
+  read_source_groups(source_.value(), cluster_, link_.options, {}, [this](SourceGroups found) {
     const ErrorCode code = found.status.code();
     if (code == ErrorCode::GROUP_AUTHORIZATION_FAILED ||
         code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED)

@@ -33,7 +33,9 @@ LinkSupervisor::LinkSupervisor(NodeContext& context, LinkStore& store, LinkPtr l
       acl_task_(link->name, "acls", context.loop(),
                 [this](SyncTask::Done done) { sync_acls(control_, std::move(done)); }),
       promoter_(control_, {[this](SyncTask::Done done) { topic_task_.run(std::move(done)); },
-                           [this](SyncTask::Done done) { sync_for_the_last_time(std::move(done)); },
+                           [this](const auto& topics, SyncTask::Done done) {
+                             sync_for_the_last_time(topics, std::move(done));
+                           },
                            [this](const auto& topics) { return promotion_warnings(topics); }}) {
   // The brokers may know of promotions that a restored ZooKeeper lacks, so they are asked first.
   control_.poll({}, [this] { tick(); });
@@ -74,7 +76,8 @@ void LinkSupervisor::run_syncs() {
   run_if(link->options.copies_acls, acl_task_);
 }
 
-void LinkSupervisor::sync_for_the_last_time(Function<void(Status)> done) {
+void LinkSupervisor::sync_for_the_last_time(const std::vector<std::string>& topics,
+                                            Function<void(Status)> done) {
   const auto status = std::make_shared<Status>();
   const auto gathering = Gathering::begin(
       control_.context().loop(),
@@ -87,7 +90,7 @@ void LinkSupervisor::sync_for_the_last_time(Function<void(Status)> done) {
   is_next_config_sync_complete_ = true;
   config_task_.run(gathering->expect<Status>([](const Status&) {}));
   if (options.copies_offsets) {
-    offsets_.make_next_run_final();
+    offsets_.make_next_run_final(topics);
     offset_task_.run(gathering->expect<Status>(take));
   }
   if (options.copies_acls) acl_task_.run(gathering->expect<Status>(take));

@@ -34,7 +34,7 @@ class LinkSupervisor {
  private:
   void tick();
   void run_syncs();
-  void sync_for_the_last_time(Function<void(Status)> done);
+  void sync_for_the_last_time(const std::vector<std::string>& topics, Function<void(Status)> done);
   std::vector<std::string> promotion_warnings(const std::vector<std::string>& topics) const;
 
   LinkControl control_;

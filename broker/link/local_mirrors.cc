@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/link/connection_check.h"
+#include "broker/link/offset_clamp.h"
 #include "broker/link/offset_writer.h"
 #include "broker/link/promotion_marks.h"
 #include "broker/peers/producer_ids.h"
@@ -14,6 +15,8 @@ namespace {
 
 // A disk that hangs must not hold up a failover.
 constexpr Duration kMarkWriteWait = Duration::seconds(1);
+// A cut is reported for this long, so that it also reaches a coordinator that was loading.
+constexpr Duration kCutLifetime = Duration::seconds(120);
 
 std::vector<std::string> usable_directories(NodeContext& context) {
   std::vector<std::string> paths;
@@ -44,7 +47,9 @@ LinkPtr with_marks(const LinkPtr& link, const std::set<Uuid>& marked) {
 LocalMirrors::LocalMirrors(NodeContext& context, LinkStore& store, LinkMetrics& metrics)
     : context_(context), store_(store), metrics_(metrics), scope_(context.loop()) {
   for (const LoopWithStreams& each : context.ports().loops)
-    hosts_.push_back(std::make_unique<MirrorHost>(context, each.loop));
+    hosts_.push_back(std::make_unique<MirrorHost>(context, each.loop, [this](MirrorCut cut) {
+      scope_.post([this, cut = std::move(cut)] { own_cuts_[cut] = context_.loop().now(); });
+    }));
 }
 
 size_t LocalMirrors::host_of(const std::string& link) const {
@@ -158,6 +163,9 @@ void LocalMirrors::perform(const LinkOrders& orders, Function<void(OrderResults)
   results->revision = link ? link->revision : 0;
   if (const LinkPtr stored = store_.find(orders.link))
     results->promoted = forgotten_promotions(*stored, marked_);
+  for (const auto& [cut, at] : own_cuts_)
+    if (link && link->mirrors.contains(cut.topic)) results->cuts.push_back(cut);
+  clamp_offsets(orders.cuts);
   if (orders.wants_progress)
     ask_host(orders, gathering->expect<std::vector<MirrorProgress>>(
                          [results](auto mirrors) { results->mirrors = std::move(mirrors); }));
@@ -177,6 +185,21 @@ void LocalMirrors::perform(const LinkOrders& orders, Function<void(OrderResults)
       if (!status) results->connection_error = status.error().message;
     }));
   gathering->all_are_asked();
+}
+
+void LocalMirrors::clamp_offsets(std::vector<MirrorCut> cuts) {
+  const MonoTime now = context_.loop().now();
+  std::erase_if(own_cuts_, [now](const auto& each) { return now - each.second > kCutLifetime; });
+  std::erase_if(clamped_cuts_,
+                [now](const auto& each) { return now - each.second > kCutLifetime; });
+  std::erase_if(cuts,
+                [&](const MirrorCut& cut) { return !clamped_cuts_.emplace(cut, now).second; });
+  if (cuts.empty()) return;
+  clamp_group_offsets(context_.services().get<GroupCoordinator>(), context_.loop(), cuts,
+                      scope_.bind([this, cuts](bool is_complete) {
+                        if (is_complete) return;
+                        for (const MirrorCut& cut : cuts) clamped_cuts_.erase(cut);
+                      }));
 }
 
 void LocalMirrors::check_candidate(const Link& candidate, Function<void(Status)> done) {

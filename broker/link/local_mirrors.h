@@ -31,6 +31,7 @@ class LocalMirrors {
   void write_marks();
   void put_into_effect(const LinkTable& stored);
   void perform(const LinkOrders& orders, Function<void(OrderResults)> done);
+  void clamp_offsets(std::vector<MirrorCut> cuts);
   void check_candidate(const Link& candidate, Function<void(Status)> done);
   // `done` runs on any thread.
   void ask_host(const LinkOrders& orders, MirrorHost::Reported done);
@@ -49,6 +50,8 @@ class LocalMirrors {
   std::vector<Task> awaiting_marks_;
   LinkTable effective_;  // the stored links, with all marked mirrors promoted
   std::list<SourceClient> candidates_;
+  // The recent cuts of this broker's leaders, and those that its groups have been clamped to.
+  std::map<MirrorCut, MonoTime> own_cuts_, clamped_cuts_;
   Scope scope_;
 };
 

@@ -48,7 +48,7 @@ void MirrorChecker::begin_steps() {
     else if (step == Step::fill)
       fill(item);
     else if (step == Step::truncate)
-      tails_.remove(partition.log, item.offset, scope_.bind([this, item](const Status& status) {
+      tails_.remove(partition, scope_.bind([this, item](const Status& status) {
         finish(item, status, [&] { item.partition->is_wanted = false; });
       }));
     else

@@ -78,6 +78,12 @@ Status edit(Link& link, const LinkCommand& command, const LinkProgress& progress
     pause_mirrors(link, *topics, is_whole);
     return {};
   }
+  // An active link would create it again as a mirror.
+  for (const std::string& topic : *topics)
+    if (!is_whole && link.mirrors.at(topic).state == MirrorState::creating)
+      return invalid_request(
+          "The mirror " + topic +
+          " has not been created yet. Leave it out, or fail over the whole link.");
   begin_promotion(link, *topics, true, progress, now);
   if (command.action == LinkAction::remove)
     link.state = LinkState::deleting;

@@ -14,8 +14,9 @@ class MirrorHost {
  public:
   using Reported = Function<void(std::vector<MirrorProgress>)>;
 
-  MirrorHost(NodeContext& context, Loop& loop)
-      : context_(context), tails_(context, loop), scope_(loop) {}
+  // `on_cut` runs on `loop`.
+  MirrorHost(NodeContext& context, Loop& loop, TailRemover::OnCut on_cut)
+      : context_(context), tails_(context, loop, std::move(on_cut)), scope_(loop) {}
 
   Loop& loop() const { return scope_.loop(); }
 

@@ -40,7 +40,8 @@ MirrorFacts facts_of(const Partition& replica) {
           log.high_watermark(),
           log.log_end(),
           log.producers().oldest_open_transaction().has_value(),
-          log.local().active().modified()};
+          log.local().active().modified(),
+          log.local().active().largest_timestamp()};
 }
 
 Offset MirrorLog::raise_start(Offset offset) const {
@@ -127,24 +128,26 @@ Result<Offset> MirrorLog::plan_truncation(Offset offset) const {
   return offset < compacted || offset <= log.log_start() ? Offset(0) : offset;
 }
 
-Status MirrorLog::set_aside(Offset offset, LogDirectories& directories, WallTime now) const {
+Status MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directories,
+                            WallTime now) const {
   const TopicPartition& name = replica_->name();
   const PartitionLogPtr& shared = replica_->log();
   const Result<Offset> cut = plan_truncation(offset);
   if (!cut) return cut.error();
   const MirrorFacts before = facts_of(*replica_);
+  if (before.log_end != end) return role_has_changed(name);
   const Result<std::string> path =
       before.local_start < before.log_end
           ? directories.logs().keep_records(shared, std::max(*cut, before.local_start))
           : Result<std::string>("");
   if (!path) return path.error();
-  if (!replica_->step_down(kNoLeader, epoch_.next())) return role_has_changed(name);
+  if (facts_of(*replica_).log_end != end || !replica_->step_down(kNoLeader, epoch_.next()))
+    return role_has_changed(name);
   {
     const auto pending = shared->health()->activity().compound.begin();
     const MutexLock lock(*shared->mutex);
     Log& log = *shared->log;
-    if (!replica_->role_state(*shared).is(RoleState::Role::none, epoch_) ||
-        log.log_end() != before.log_end)
+    if (!replica_->role_state(*shared).is(RoleState::Role::none, epoch_) || log.log_end() != end)
       return role_has_changed(name);
     const Status status = *cut == Offset(0)
                               ? log.truncation().truncate_fully_and_start_at(*cut, now)

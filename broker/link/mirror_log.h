@@ -18,6 +18,7 @@ struct MirrorFacts {
   Offset log_start, local_start, high_watermark, log_end;
   bool has_open_transactions = false;
   WallTime modified;
+  int64_t largest_timestamp = -1;  // in the active segment
 };
 MirrorFacts facts_of(const Partition& replica);
 
@@ -53,7 +54,8 @@ class MirrorLog {
   // Copies the records from `offset` on to a stray directory, and removes them. The replica stops
   // leading before that, also if it then fails, and needs a new leader epoch: an epoch must never
   // have two different records at one offset.
-  Status set_aside(Offset offset, LogDirectories& directories, WallTime now) const;
+  // It fails unless the log still ends at `end`, as after a promotion.
+  Status set_aside(Offset offset, Offset end, LogDirectories& directories, WallTime now) const;
 
  private:
   // Returns the offset to which the log can be truncated, which may be lower.

@@ -84,7 +84,7 @@ TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
 TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
   const MirrorLog log = lead(1);
   ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
-  ASSERT_TRUE(log.set_aside(Offset(3), *replicas_.directories, now_).ok());
+  ASSERT_TRUE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
   EXPECT_EQ(replicas_.strays(), 1U);
   EXPECT_EQ(facts().log_end, Offset(3));
   EXPECT_FALSE(log.append(Offset(3), leader_batches(3, 1, 1), now_).ok());
@@ -92,11 +92,20 @@ TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
   EXPECT_EQ(facts().high_watermark, Offset(4));
 }
 
+TEST_F(MirrorLogTest, AQueuedTruncationSparesAPromotedLog) {
+  const MirrorLog log = lead(1);
+  ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
+  ASSERT_TRUE(log.seal(now_).ok());
+  EXPECT_FALSE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
+  EXPECT_EQ(facts().log_end, Offset(6));
+  EXPECT_TRUE(replicas_.produce().ok());
+}
+
 TEST_F(MirrorLogTest, ATruncationWaitsForAllReplicas) {
   replicas_.become(kOne, 1, {kOne});
   const MirrorLog log(replicas_.partition(), LeaderEpoch(1));
   ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
-  EXPECT_FALSE(log.set_aside(Offset(3), *replicas_.directories, now_).ok());
+  EXPECT_FALSE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
   EXPECT_EQ(facts().log_end, Offset(5));
   EXPECT_EQ(facts().role.role, RoleState::Role::leader);
 }

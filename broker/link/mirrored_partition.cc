@@ -24,9 +24,14 @@ bool detaches(const Error& error) {
          error.code == ErrorCode::OFFSET_OUT_OF_RANGE;
 }
 
-Duration unwritten_for(const MirrorFacts& facts, WallTime now) {
+// Estimates how long ago the log had all of the source's records, in case it lacks some now. A
+// compacted one must not underestimate that, even if it was copying old records a moment ago.
+Duration estimated_lag(const MirrorFacts& facts, const Mirror& mirror, WallTime now) {
   if (facts.log_end == Offset(0) || facts.modified.ms <= 0) return {};
-  return Duration::millis(std::max<int64_t>(0, now.ms - facts.modified.ms));
+  int64_t complete_ms = facts.modified.ms;
+  if (facts.config->cleanup_compact && facts.largest_timestamp >= 0)
+    complete_ms = std::min(complete_ms, std::max(facts.largest_timestamp, mirror.since_ms));
+  return Duration::millis(std::max<int64_t>(0, now.ms - complete_ms));
 }
 
 }  // namespace
@@ -39,7 +44,7 @@ MirroredPartition::MirroredPartition(MirrorLog of, const Mirror& mirror, const M
       source{mirror.source_topic, log.replica()->name().partition},
       source_topic_id(mirror.source_topic_id),
       cursor(fork_of(mirror, source.partition)),
-      lag(loop.now(), unwritten_for(facts, loop.wall_now())),
+      lag(loop.now(), estimated_lag(facts, mirror, loop.wall_now())),
       log_end(facts.log_end),
       followed_start(facts.log_start) {}
 

@@ -29,11 +29,13 @@ OffsetSync::OffsetSync(LinkControl& control)
     : control_(control),
       coordinators_(control.context().broker_client("link-offsets", kCommitTimeout)) {}
 
-void OffsetSync::make_next_run_final() { is_next_final_ = true; }
+void OffsetSync::make_next_run_final(const std::vector<std::string>& topics) {
+  next_final_.insert(topics.begin(), topics.end());
+}
 
 void OffsetSync::finish(const Status& status) {
   const Status result = status_ ? status : status_;
-  if (result && renews_) next_renewal_ = began_ + kRenewalInterval;
+  if (result && renews_ && final_.empty()) next_renewal_ = began_ + kRenewalInterval;
   source_ = {};
   groups_ = {};
   ends_.clear();
@@ -44,17 +46,21 @@ void OffsetSync::run(Function<void(Status)> done) {
   done_ = std::move(done);
   status_ = {};
   began_ = control_.context().loop().now();
-  is_final_ = std::exchange(is_next_final_, false);
-  renews_ = is_final_ || began_ >= next_renewal_;
+  final_ = std::exchange(next_final_, {});
+  renews_ = !final_.empty() || began_ >= next_renewal_;
   link_ = control_.link();
   std::vector<std::string> topics;
-  for (const auto& [topic, mirror] : link_->mirrors)
-    if (mirror.is_fetched() && !mirror.is_paused) topics.push_back(mirror.source_topic);
+  std::set<std::string> stable;
+  for (const auto& [topic, mirror] : link_->mirrors) {
+    if (!mirror.is_fetched() || mirror.is_paused) continue;
+    topics.push_back(mirror.source_topic);
+    if (final_.contains(topic)) stable.insert(mirror.source_topic);
+  }
   if (topics.empty()) return finish({});
-  control_.source().describe({std::move(topics)}, [this](Result<SourceCluster> cluster) {
+  control_.source().describe({std::move(topics)}, [this, stable](Result<SourceCluster> cluster) {
     if (!cluster) return finish(cluster.error());
     source_ = *std::move(cluster);
-    read_source_groups(control_.source(), source_, link_->options, is_final_,
+    read_source_groups(control_.source(), source_, link_->options, stable,
                        [this](SourceGroups groups) { on_groups(std::move(groups)); });
   });
 }
@@ -67,6 +73,7 @@ void OffsetSync::on_groups(SourceGroups groups) {
   for (const auto& [topic, mirror] : link_->mirrors) {
     if (!mirror.is_fetched()) continue;
     const Result<const SourceTopic*> found = find_source_topic(source_, mirror);
+    if (!found && final_.contains(topic)) return finish(found.error());
     if (!found) continue;
     mirror_names_[mirror.source_topic] = topic;
     const auto count = std::min<int64_t>(mirror.partition_count, std::ssize((*found)->leaders));
@@ -85,7 +92,7 @@ void OffsetSync::on_groups(SourceGroups groups) {
     std::erase_if(kept_, [&](const auto& each) { return !groups_.groups.contains(each.first); });
   }
   if (changed_offsets(false).empty()) return finish({});
-  if (is_final_) return await_ends();
+  if (!final_.empty()) return await_ends();
   control_.source().list_offsets(source_, partitions, OffsetKind::high_watermark,
                                  [this](ListedOffsets ends) {
                                    ends_ = std::move(ends);
@@ -106,7 +113,7 @@ bool OffsetSync::has_reached_ends() const {
 void OffsetSync::await_ends() {
   control_.poll({}, [this] {
     const Duration waited = control_.context().loop().now() - began_;
-    if (has_reached_ends() || waited > kEndsWaitMax || is_next_final_) return write();
+    if (has_reached_ends() || waited > kEndsWaitMax || !next_final_.empty()) return write();
     control_.scope().call_after(std::clamp(waited, Duration::millis(50), Duration::seconds(1)),
                                 [this] { await_ends(); });
   });
@@ -140,11 +147,25 @@ std::vector<CopiedGroup> OffsetSync::changed_offsets(bool is_clamped) const {
   return changed;
 }
 
+// changed_offsets() would skip or clamp the offsets of a partition whose leader has just changed.
+Status OffsetSync::check_final_partitions() const {
+  for (const auto& [topic, mirror] : link_->mirrors) {
+    for (int32_t index = 0; final_.contains(topic) && index < mirror.partition_count; ++index) {
+      const PartitionProgress* local = control_.progress().find(mirror, index);
+      if (local == nullptr || local->phase != PartitionPhase::copying ||
+          local->high_watermark < local->source_end)
+        return Error{ErrorCode::LEADER_NOT_AVAILABLE,
+                     fmt::format("Partition {}-{} is not in step with the source.", topic, index)};
+    }
+  }
+  return {};
+}
+
 void OffsetSync::write() {
+  if (const Status ready = check_final_partitions(); !ready) return finish(ready);
   NodeContext& context = control_.context();
   const ClusterViewPtr view = context.view().get();
   std::map<BrokerId, std::vector<CopiedGroup>> by_coordinator;
-  // The proof of a promotion covers the partitions that a final run needs.
   for (CopiedGroup& group : changed_offsets(true)) {
     const auto index = context.services().get<GroupCoordinator>().partition_of(group.group);
     if (!index)

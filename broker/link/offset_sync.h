@@ -23,9 +23,10 @@ class OffsetSync {
   explicit OffsetSync(LinkControl& control);
 
   void run(Function<void(Status)> done);
-  // The next run is the last before a promotion: it copies every offset again, waits for nothing
-  // and rejects offsets in open transactions. The run in progress stops waiting.
-  void make_next_run_final();
+  // The next run is the last before the promotion of these mirrors. It copies all their offsets
+  // again, and fails if one is in an open transaction or cannot be copied exactly. The run in
+  // progress stops waiting.
+  void make_next_run_final(const std::vector<std::string>& topics);
   // Returns sentences about the groups whose consumers may repeat or skip records of these topics.
   std::vector<std::string> warnings(const std::vector<std::string>& topics) const;
 
@@ -39,6 +40,7 @@ class OffsetSync {
   bool has_reached_ends() const;
   // With `is_clamped`, it leaves out the partitions that are not being copied.
   std::vector<CopiedGroup> changed_offsets(bool is_clamped) const;
+  Status check_final_partitions() const;
   void write();
   void on_written(const std::vector<CopiedGroup>& sent, const OrderResults& results);
   void finish(const Status& status);
@@ -48,12 +50,13 @@ class OffsetSync {
   Commits copied_;
   // Unchanged offsets are committed again from time to time, or they would expire.
   MonoTime next_renewal_;
-  bool is_next_final_ = false;
+  std::set<std::string> next_final_;
   std::map<std::string, std::set<std::string>> active_, kept_;  // the topics of each such group
 
   // These belong to the run in progress.
   Function<void(Status)> done_;
-  bool is_final_ = false, renews_ = false;
+  std::set<std::string> final_;
+  bool renews_ = false;
   LinkPtr link_;
   std::map<std::string, std::string> mirror_names_;  // by the source's name
   SourceCluster source_;

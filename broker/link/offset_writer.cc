@@ -33,7 +33,8 @@ GroupOutcome outcome_of_commit(const std::vector<ErrorCode>& errors, bool differ
 void commit_copies(const GroupWritePtr& write, const std::vector<FetchedOffset>& fetched) {
   std::map<TopicPartition, LocalOffset> local;
   for (const FetchedOffset& each : fetched)
-    local[each.partition] = {each.offset, each.committed_at.value_or(WallTime()).ms};
+    local[each.partition] = {each.offset, each.committed_at.value_or(WallTime()).ms,
+                             each.leader_epoch >= 0};
   OffsetCommit commit;
   commit.group = write->copied.group;
   bool differs = false, is_kept = false;

@@ -9,11 +9,18 @@ namespace quokka::links {
 namespace {
 
 constexpr Duration kProofLifetime = Duration::seconds(60);
+// A command that finds an older promotion does not check the source again.
+constexpr int64_t kRecentPromotionMs = 300'000;
 
 Error unproven(const Error& cause) {
   return invalid_request(cause.message +
                          " `promote` needs the source to prove that nothing is missing. If the "
                          "source is lost, use `quokka link failover`.");
+}
+
+// The tool repeats the command after this error.
+Error changed_meanwhile() {
+  return {ErrorCode::REQUEST_TIMED_OUT, "The link has changed during the check"};
 }
 
 Status take_offsets(const ListedOffsets& listed, SourceOffsets& into) {
@@ -123,7 +130,7 @@ void Promoter::judge(const AttemptPtr& attempt) {
   const MonoTime now = control_.context().loop().now();
   // A partition that is new to the proof must be quiet too.
   if (!proof.quiet_since || proof.ends != attempt->source.log_ends) {
-    proof = {attempt->source.log_ends, now, false, {}, {}, now};
+    proof = {attempt->source.log_ends, now, false, {}, now};
   }
   report.waits_for = *missing;
   if (report.waits_for.empty() && now - proof.quiet_since.value_or(now) < kQuietPeriod)
@@ -131,7 +138,7 @@ void Promoter::judge(const AttemptPtr& attempt) {
   if (!report.waits_for.empty()) return attempt->done(report);
   // The ends are read once more after the offsets, so that the promotion follows them closely.
   if (proof.has_copied_offsets) return begin(attempt);
-  syncs_.last([attempt](const Status& status) {
+  syncs_.last(attempt->topics, [attempt](const Status& status) {
     attempt->proof->has_copied_offsets = status.ok();
     attempt->report.waits_for = "The configs and group offsets are being copied." +
                                 (status ? "" : " " + status.error().message);
@@ -141,24 +148,22 @@ void Promoter::judge(const AttemptPtr& attempt) {
 
 void Promoter::begin(const AttemptPtr& attempt) {
   attempt->proof->warnings = attempt->report.warnings;
-  attempt->proof->promoted = attempt->topics;
   auto promote = [this, attempt](Link& link) -> Status {
     for (const std::string& topic : attempt->topics) {
       const auto found = link.mirrors.find(topic);
       const Mirror& proven = attempt->link->mirrors.at(topic);
       if (found == link.mirrors.end() || found->second.id != proven.id ||
           found->second.partition_count != proven.partition_count)
-        return Error{ErrorCode::REQUEST_TIMED_OUT, "The link has changed during the check."};
+        return changed_meanwhile();
     }
     begin_promotion(link, attempt->topics, false, control_.progress(),
                     control_.context().loop().wall_now());
+    if (!attempt->command.selected_topics.empty() || link.state > LinkState::paused) return {};
+    link.state = LinkState::ended;
     const auto is_over = [](const auto& each) {
       return each.second.state >= MirrorState::promoting;
     };
-    if (attempt->command.selected_topics.empty() && link.state <= LinkState::paused &&
-        std::ranges::all_of(link.mirrors, is_over))
-      link.state = LinkState::ended;
-    return {};
+    return std::ranges::all_of(link.mirrors, is_over) ? Status() : changed_meanwhile();
   };
   control_.change(std::move(promote), [this, attempt](const Status& status) {
     if (!status) return attempt->done(status.error());
@@ -180,9 +185,14 @@ void Promoter::await_writable(const AttemptPtr& attempt) {
 
 // Nothing can keep a producer from writing to the source right after the proof.
 void Promoter::check_source_afterwards(const AttemptPtr& attempt) {
-  attempt->topics = attempt->proof->promoted;
-  std::erase_if(attempt->topics,
-                [&](const std::string& topic) { return !attempt->link->mirrors.contains(topic); });
+  const int64_t now_ms = control_.context().loop().wall_now().ms;
+  attempt->topics.clear();
+  for (const std::string& topic : attempt->report.selected_topics) {
+    const auto found = attempt->link->mirrors.find(topic);
+    if (found != attempt->link->mirrors.end() && !found->second.promotion.is_failover &&
+        now_ms - found->second.promotion.lag_at_ms < kRecentPromotionMs)
+      attempt->topics.push_back(topic);
+  }
   if (attempt->topics.empty()) return attempt->done(attempt->report);
   read_ends(attempt, [attempt](const Status& read) {
     if (!read) {
@@ -190,16 +200,9 @@ void Promoter::check_source_afterwards(const AttemptPtr& attempt) {
           "The source could not be checked again after the promotion. " + read.error().message);
       return attempt->done(attempt->report);
     }
-    for (const auto& [partition, end] : attempt->source.log_ends) {
-      const auto proven = attempt->proof->ends.find(partition);
-      if (proven != attempt->proof->ends.end() && proven->second != end)
-        return attempt->done(invalid_request(fmt::format(
-            "The topics are writable, but a producer wrote to the source during the promotion. "
-            "This cluster lacks offsets {} to {} of its partition {}, and perhaps others. Stop "
-            "that producer, and copy those records with a consumer.",
-            proven->second.value, end.value - 1, partition.str())));
-    }
-    attempt->done(attempt->report);
+    const Status complete = check_nothing_followed(*attempt->link, attempt->topics,
+                                                   attempt->source.log_ends, attempt->proof->ends);
+    attempt->done(complete ? Result<LinksReport>(attempt->report) : complete.error());
   });
 }
 

@@ -23,7 +23,7 @@ class Promoter {
     // Creates the mirrors and partitions that the source has gained.
     std::function<void(Function<void(Status)>)> topics;
     // Copies the configs, offsets and ACLs for the last time.
-    std::function<void(Function<void(Status)>)> last;
+    std::function<void(const std::vector<std::string>& topics, Function<void(Status)>)> last;
     std::function<std::vector<std::string>(const std::vector<std::string>& topics)> warnings;
   };
 
@@ -38,7 +38,6 @@ class Promoter {
     SourceOffsets ends;
     std::optional<MonoTime> quiet_since;
     bool has_copied_offsets = false;
-    std::vector<std::string> promoted;
     std::vector<std::string> warnings;
     MonoTime used_at;
   };

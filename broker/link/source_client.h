@@ -55,11 +55,13 @@ class SourceClient {
   template <class Response, class Request>
   void send(const HostPort& broker, const Request& request, int16_t version,
             Function<void(Result<Answer<Response>>)> done) {
+    // A connection reports its failure even after it is destroyed.
+    auto on_response = [done = std::move(done)](Result<Answer<Response>> response) mutable {
+      if (!response) return done(unreachable(response.error()));
+      done(std::move(response));
+    };
     quokka::send<Response>(connection_to(broker), request, version,
-                           [done = std::move(done)](Result<Answer<Response>> response) mutable {
-                             if (!response) return done(unreachable(response.error()));
-                             done(std::move(response));
-                           });
+                           scope_.bind(std::move(on_response)));
   }
   // The broker that has last described the cluster.
   const HostPort& responsive_broker() const { return responsive_; }

@@ -89,7 +89,7 @@ struct GroupReading : std::enable_shared_from_this<GroupReading> {
     OffsetFetchRequest request;
     request.group_id = group;
     request.topics = std::nullopt;
-    request.require_stable = requires_stable;
+    request.require_stable = !stable_topics.empty();
     ++pending;
     source.send<OffsetFetchResponse>(broker, request, kOffsetFetchVersion,
                                      [self = shared_from_this(), broker, queue,
@@ -109,6 +109,7 @@ struct GroupReading : std::enable_shared_from_this<GroupReading> {
     if (response.error_code != ErrorCode::NONE)
       return fail(source_error(response.error_code, "group " + group));
     for (const auto& topic : response.topics) {
+      if (!stable_topics.empty() && !stable_topics.contains(std::string(topic.name))) continue;
       for (const auto& each : topic.partitions) {
         if (each.error_code != ErrorCode::NONE)
           fail(source_error(each.error_code, "group " + group));
@@ -122,7 +123,7 @@ struct GroupReading : std::enable_shared_from_this<GroupReading> {
   SourceClient& source;
   Function<void(SourceGroups)> done;
   std::optional<NamePatterns> patterns;
-  bool requires_stable = false;
+  std::set<std::string> stable_topics;
   size_t pending = 0;
   SourceGroups result;
 };
@@ -177,10 +178,10 @@ void read_source_configs(SourceClient& source, const std::vector<std::string>& t
 }
 
 void read_source_groups(SourceClient& source, const SourceCluster& cluster,
-                        const LinkOptions& options, bool requires_stable,
+                        const LinkOptions& options, std::set<std::string> stable_topics,
                         Function<void(SourceGroups)> done) {
   const auto reading = std::make_shared<GroupReading>(source, std::move(done));
-  reading->requires_stable = requires_stable;
+  reading->stable_topics = std::move(stable_topics);
   if (!options.groups.empty()) {
     Result<NamePatterns> patterns = NamePatterns::compile(options.groups, "--group");
     if (!patterns) reading->fail(patterns.error());

@@ -31,10 +31,10 @@ struct SourceGroups {
   std::map<std::string, SourceGroup> groups{};
   Status status{};  // the first error. The groups that it concerns are missing.
 };
-// Reads the groups that match the link's patterns. With `requires_stable`, an offset in an open
-// transaction is an error.
+// Reads the groups that match the link's patterns. If `stable_topics` is not empty, it reads only
+// those topics, and an offset in an open transaction is an error.
 void read_source_groups(SourceClient& source, const SourceCluster& cluster,
-                        const LinkOptions& options, bool requires_stable,
+                        const LinkOptions& options, std::set<std::string> stable_topics,
                         Function<void(SourceGroups)> done);
 
 void read_source_acls(SourceClient& source, Function<void(Result<std::vector<LinkedAcl>>)> done);

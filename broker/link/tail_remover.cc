@@ -7,16 +7,22 @@
 
 namespace quokka::links {
 
-void TailRemover::remove(MirrorLog log, Offset from, Function<void(Status)> done) {
-  auto finish = scope_.bind([this, log, done = std::move(done)](Status status) mutable {
+void TailRemover::remove(const MirroredPartition& partition, Function<void(Status)> done) {
+  auto finish = scope_.bind([this, log = partition.log,
+                             differs_from = partition.cursor.differs_from(),
+                             done = std::move(done)](Status status) mutable {
     unled_.push_back(log);
     timer_.call_after(Duration(), [this] { request_epochs(); });
+    const TopicPartition& name = log.replica()->name();
+    if (status && differs_from.value >= 0)
+      on_cut_({name.topic, name.partition.value, differs_from.value, scope_.loop().wall_now().ms});
     done(std::move(status));
   });
   copies_.run([&loop = scope_.loop(), &directories = context_.services().get<LogDirectories>(),
-               is_stopping = is_stopping_, log, from, finish = std::move(finish)]() mutable {
+               is_stopping = is_stopping_, log = partition.log, from = partition.cursor.offset(),
+               end = partition.log_end, finish = std::move(finish)]() mutable {
     if (*is_stopping) return;
-    loop.post([status = log.set_aside(from, directories, loop.wall_now()),
+    loop.post([status = log.set_aside(from, end, directories, loop.wall_now()),
                finish = std::move(finish)]() mutable { finish(std::move(status)); });
   });
 }

@@ -1,10 +1,10 @@
 // Sets the extra records of mirrors aside, and gets their leaders a new leader epoch.
 #pragma once
 
-#include <map>
+#include <functional>
 #include <vector>
 
-#include "broker/link/mirror_log.h"
+#include "broker/link/mirrored_partition.h"
 #include "broker/subsystem/node_context.h"
 #include "protocol/base/serial.h"
 
@@ -14,10 +14,13 @@ namespace quokka::links {
 // links. MirrorHost owns it, and it runs on that event loop.
 class TailRemover {
  public:
-  TailRemover(NodeContext& context, Loop& loop)
-      : context_(context), copies_(context.pool()), scope_(loop) {}
+  using OnCut = std::function<void(MirrorCut)>;
 
-  void remove(MirrorLog log, Offset from, Function<void(Status)> done);
+  TailRemover(NodeContext& context, Loop& loop, OnCut on_cut)
+      : context_(context), on_cut_(std::move(on_cut)), copies_(context.pool()), scope_(loop) {}
+
+  // Truncates the log as the partition's cursor asks.
+  void remove(const MirroredPartition& partition, Function<void(Status)> done);
   // `done` runs when no truncation is in progress any more. Those that have not begun are skipped.
   void stop(Task done);
 
@@ -25,6 +28,7 @@ class TailRemover {
   void request_epochs();
 
   NodeContext& context_;
+  const OnCut on_cut_;
   Serial copies_;  // One copy at a time leaves the pool to other work.
   const std::shared_ptr<std::atomic<bool>> is_stopping_ = std::make_shared<std::atomic<bool>>();
   std::vector<MirrorLog> unled_;

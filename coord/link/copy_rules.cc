@@ -113,8 +113,9 @@ bool is_released(const Link& link, const LinkedAcl& acl) {
 
 bool may_overwrite(const LocalOffset& local, bool has_had_members, const CopiedOffset& copied,
                    const Mirror& mirror) {
-  return !has_had_members || local.offset <= copied.offset || local.offset == copied.previous ||
-         local.committed_at_ms < mirror.since_ms;
+  if (!has_had_members || local.committed_at_ms < mirror.since_ms) return true;
+  if (local.offset == copied.offset || local.offset == copied.previous) return true;
+  return !local.has_leader_epoch && local.offset < copied.offset;
 }
 
 }  // namespace quokka::links

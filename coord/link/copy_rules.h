@@ -37,9 +37,10 @@ bool is_released(const Link& link, const LinkedAcl& acl);
 struct LocalOffset {
   int64_t offset = -1;
   int64_t committed_at_ms = 0;
+  bool has_leader_epoch = false;  // Current consumers commit one, and a link does not.
 };
-// A group that has had members in this cluster may have read further here than in the source. Its
-// offset moves back only if the link has written it, or if it is older than the mirror.
+// A group whose members have committed on the mirror keeps its own offset. If only an older client
+// may have done that, the offset still moves forward.
 bool may_overwrite(const LocalOffset& local, bool has_had_members, const CopiedOffset& copied,
                    const Mirror& mirror);
 

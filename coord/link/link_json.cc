@@ -74,14 +74,15 @@ FIELDS(SealOrder, FIELD(mirror), FIELD(leader_epochs))
 FIELDS(CopiedOffset, FIELD(topic), FIELD(partition), FIELD(offset), RAW_FIELD(metadata),
        FIELD(previous))
 FIELDS(CopiedGroup, RAW_FIELD(group), FIELD(offsets))
+FIELDS(MirrorCut, FIELD(topic), FIELD(partition), FIELD(offset), FIELD(at_ms))
 FIELDS(LinkOrders, FIELD(link), FIELD(revision), FIELD(wants_progress), FIELD(seals),
-       FIELD(realigned), FIELD(groups), FIELD(candidate))
+       FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts))
 FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
        FIELD(high_watermark), FIELD(source_end), FIELD(lag_records), FIELD(lag_ms),
        FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted))
 FIELDS(MirrorProgress, FIELD(mirror), FIELD(attempt), FIELD(partitions))
 FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kept_groups),
-       FIELD(failed_groups), FIELD(connection_error))
+       FIELD(failed_groups), FIELD(connection_error), FIELD(cuts))
 FIELDS(MirrorReport, FIELD(topic), FIELD(source_topic), FIELD(id), FIELD(topic_id),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(lag_records),
        FIELD(lag_ms), FIELD(problem), FIELD(partitions), FIELD(end_offsets), FIELD(promotion))

@@ -70,6 +70,7 @@ std::string why_unsealed(const std::string& topic, const Mirror& mirror,
 
 void LinkProgress::add(BrokerId broker, const OrderResults& results) {
   revisions_[broker] = results.revision;
+  cuts_.insert(cuts_.end(), results.cuts.begin(), results.cuts.end());
   promoted_.insert(results.promoted.begin(), results.promoted.end());
   for (const MirrorProgress& mirror : results.mirrors) {
     for (const PartitionProgress& partition : mirror.partitions) {

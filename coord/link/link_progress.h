@@ -25,6 +25,7 @@ class LinkProgress {
   const PartitionProgress* find(const Mirror& mirror, int32_t partition) const;
   bool is_known_promoted(const Mirror& mirror) const { return promoted_.contains(mirror.id); }
   bool has_revision(BrokerId broker, int64_t revision) const;
+  const std::vector<MirrorCut>& cuts() const { return cuts_; }
   // The brokers that have not responded, with the reasons.
   const std::map<BrokerId, std::string>& silent() const { return silent_; }
 
@@ -34,6 +35,7 @@ class LinkProgress {
   std::map<BrokerId, int64_t> revisions_;
   std::map<BrokerId, std::string> silent_;
   std::set<Uuid> promoted_;
+  std::vector<MirrorCut> cuts_;
 };
 
 // Stores stops, and ends the reversals and promotions whose partitions are all ready.

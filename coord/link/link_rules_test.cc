@@ -113,10 +113,12 @@ TEST(CopyRules, AWildcardAclOpensOnlyTheMirrors) {
                       on(ResourceType::topic, PatternKind::prefixed, "east.pay")}));
 }
 
-TEST(CopyRules, AGroupThatHasReadHereIsNotRewound) {
+TEST(CopyRules, AGroupThatHasReadHereKeepsItsOffset) {
   const Mirror mirror{.since_ms = 100};
   const CopiedOffset rewind{.offset = 5, .previous = 8};
   EXPECT_FALSE(may_overwrite({9, 200}, true, rewind, mirror));
+  EXPECT_FALSE(may_overwrite({3, 200, true}, true, rewind, mirror));
+  EXPECT_TRUE(may_overwrite({3, 200}, true, rewind, mirror)) << "after a controller change";
   EXPECT_TRUE(may_overwrite({9, 200}, false, rewind, mirror));
   EXPECT_TRUE(may_overwrite({8, 200}, true, rewind, mirror)) << "the link has written it";
   EXPECT_TRUE(may_overwrite({9, 50}, true, rewind, mirror)) << "it is from before the reversal";
@@ -201,6 +203,14 @@ TEST(PromotionProof, NeedsAQuietSourceAndCommittedEqualEnds) {
   EXPECT_SAYS(*find_missing_records(link, {"orders"}, source, {}), "no leader");
   source.stable_ends[kOrders0] = Offset(4);
   EXPECT_SAYS(message_of(check_source_is_quiet(source, {})), "open transaction");
+}
+
+TEST(PromotionProof, ANewControllerFindsRecordsThatFollowedThePromotion) {
+  Link link = link_of_orders(MirrorState::promoted);
+  link.mirrors["orders"].fork_offsets = {9};
+  EXPECT_TRUE(check_nothing_followed(link, {"orders"}, {{kOrders0, Offset(9)}}, {}).ok());
+  EXPECT_SAYS(message_of(check_nothing_followed(link, {"orders"}, {{kOrders0, Offset(12)}}, {})),
+              "offsets 9 to 11");
 }
 
 TEST(Reversal, NeedsTheVeryTopicThatWasMirroredAndHappensOnce) {

@@ -37,6 +37,7 @@ void MirrorCursor::check_again() {
 
 void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset source_end) {
   log_ = log;
+  differs_from_ = Offset();
   source_start_ = source_start;
   source_end_ = source_end;
   low_ = std::max(log.start, source_start);
@@ -115,7 +116,6 @@ void MirrorCursor::on_last_batch(BatchMatch verdict, LeaderEpoch source_epoch) {
 
 void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reason) {
   if (!allows_differences_) return halt(otherwise, std::move(reason));
-  if (log_.is_compacted && log_.is_outdated) return go(Step::truncate, Offset(0));
   probe_ = Probe::search;
   common_ = Offset(0);
   high_ = std::min(limit, source_end_);
@@ -124,8 +124,10 @@ void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reaso
 
 void MirrorCursor::search(Offset next_probe) {
   if (low_ < high_) return go(Step::compare, next_probe);
+  differs_from_ = std::max(Offset(0), std::min(low_, high_));
   // The permission may have ended during the search.
-  go(allows_differences_ ? Step::truncate : Step::ask_bounds, common_);
+  go(allows_differences_ ? Step::truncate : Step::ask_bounds,
+     log_.is_compacted && log_.is_outdated ? Offset(0) : common_);
 }
 
 void MirrorCursor::on_appended(Offset end, LeaderEpoch source_epoch) {

@@ -43,6 +43,10 @@ class MirrorCursor {
   LeaderEpoch source_epoch() const { return source_epoch_; }
   const std::string& reason() const { return reason_; }  // for `detached` and `stopped`
 
+  // For `truncate`: the offset from which the source may have other records, or -1 if the log is
+  // only copied again.
+  Offset differs_from() const { return differs_from_; }
+
   void allow_differences(bool is_allowed);
   // It has no effect on a stopped cursor.
   void check_again();
@@ -75,6 +79,7 @@ class MirrorCursor {
   LeaderEpoch source_epoch_;
   Rejection rejection_ = Rejection::none;
   std::string reason_;
+  Offset differs_from_;
 
   // These belong to the current check.
   LocalLog log_{};

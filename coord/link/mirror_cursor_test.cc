@@ -164,6 +164,7 @@ TEST(MirrorCursor, TruncatesExactlyTheDifferenceAndOnlyOnRequest) {
     cursor.allow_differences(true);
     EXPECT_LE(check(cursor, local, source), 14);
     EXPECT_EQ(std::pair(cursor.step(), cursor.offset().value), at(Step::truncate, common));
+    EXPECT_EQ(cursor.differs_from(), Offset(common));
   }
 }
 

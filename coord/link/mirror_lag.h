@@ -16,9 +16,8 @@ class MirrorLag {
   // A fetch of an idle partition waits for half a second, which is no lag.
   static constexpr Duration kSilenceMax = Duration::seconds(3);
 
-  // A new leader only knows when its log was last written.
-  MirrorLag(MonoTime now, Duration unwritten_for)
-      : seen_at_(now), complete_at_(now - unwritten_for) {}
+  // A new leader has only an estimate, which counts if it finds that it lacks records.
+  MirrorLag(MonoTime now, Duration estimate) : seen_at_(now), complete_at_(now - estimate) {}
 
   // `position` is the offset of the mirror's next record.
   void on_source_end(Offset source_end, Offset position, MonoTime now) {

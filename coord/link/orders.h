@@ -34,6 +34,16 @@ struct CopiedGroup {
   std::vector<CopiedOffset> offsets{};
 };
 
+// A mirror has set aside its records from `offset` on, because the source has others.
+struct MirrorCut {
+  std::string topic{};
+  int32_t partition = 0;
+  int64_t offset = 0;
+  int64_t at_ms = 0;
+
+  auto operator<=>(const MirrorCut&) const = default;
+};
+
 struct LinkOrders {
   std::string link{};
   int64_t revision = 0;  // A broker with an older one reads the link again first.
@@ -42,6 +52,7 @@ struct LinkOrders {
   std::vector<Uuid> realigned{};      // mirrors that may set records aside for a few seconds
   std::vector<CopiedGroup> groups{};  // that this broker coordinates
   std::optional<Link> candidate{};    // The broker tests its connection to this link's source.
+  std::vector<MirrorCut> cuts{};      // to which the broker lowers the offsets of its groups
 };
 
 enum class PartitionPhase {
@@ -83,6 +94,7 @@ struct OrderResults {
   // Indexes in LinkOrders::groups. A kept group is in use here, and has offsets that differ.
   std::vector<int32_t> kept_groups{}, failed_groups{};
   std::string connection_error{};  // of the candidate
+  std::vector<MirrorCut> cuts{};   // of the last minutes
 };
 
 }  // namespace quokka::links

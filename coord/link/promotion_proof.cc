@@ -74,4 +74,24 @@ Result<std::string> find_missing_records(const Link& link, const std::vector<std
   return fmt::format("The mirrors lack {} records of the source.", missing);
 }
 
+Status check_nothing_followed(const Link& link, const std::vector<std::string>& topics,
+                              const SourceOffsets& source_ends, const SourceOffsets& proven) {
+  for (const std::string& topic : topics) {
+    const Mirror& mirror = link.mirrors.at(topic);
+    for (size_t index = 0; index < mirror.fork_offsets.size(); ++index) {
+      const TopicPartition partition{mirror.source_topic,
+                                     PartitionIndex(static_cast<int32_t>(index))};
+      const auto end = source_ends.find(partition), exact = proven.find(partition);
+      const int64_t fork = exact == proven.end() ? mirror.fork_offsets[index] : exact->second.value;
+      if (end != source_ends.end() && end->second.value > fork)
+        return invalid_request(fmt::format(
+            "The topics are writable, but the source has been written to since the promotion. "
+            "This cluster lacks offsets {} to {} of its partition {}, and perhaps others. Stop "
+            "that producer, and copy those records with a consumer.",
+            fork, end->second.value - 1, partition.str()));
+    }
+  }
+  return {};
+}
+
 }  // namespace quokka::links

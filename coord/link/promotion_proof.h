@@ -35,4 +35,9 @@ Status check_source_is_quiet(const SourceEnds& now, const SourceOffsets& earlier
 Result<std::string> find_missing_records(const Link& link, const std::vector<std::string>& topics,
                                          const SourceEnds& source, const LinkProgress& progress);
 
+// Fails if the source has records behind the ends of these promoted mirrors. `proven` has the exact
+// ends, unless the controller has changed since the proof.
+Status check_nothing_followed(const Link& link, const std::vector<std::string>& topics,
+                              const SourceOffsets& source_ends, const SourceOffsets& proven);
+
 }  // namespace quokka::links
