@@ -1,0 +1,165 @@
+// A mirror may be the only copy, so it keeps its records whatever happens to the source.
+#include <gmock/gmock.h>
+
+#include <filesystem>
+
+#include "integration-tests/links/site_records.h"
+
+namespace quokka::link_tests::outage {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+constexpr const char* kAccept =
+    "link resume --name orders --accept-differences --execute --wait --timeout 60";
+
+void await_stop(const Site& site, const std::string& reason) {
+  site.await("orders", "a stop because of: " + reason, [&](const links::LinkReport& link) {
+    const links::MirrorReport mirror = mirror_in(link, "orders");
+    return mirror.state == "stopped" && mirror.problem.find(reason) != std::string::npos;
+  });
+}
+
+TEST(LinkOutageTest, L2NewLeadersOnBothSidesGoOnAndKeepTheLogStart) {
+  Site east(2), west(2);
+  east.create_topic("orders");
+  write_numbered(east, "orders", "v", 5);
+  west.link_from(east, "orders");
+  for (Site* site : {&west, &east}) {
+    ASSERT_TRUE(becomes_identical(east, west, "orders"));
+    const int leader = site->leader_of("orders");
+    ASSERT_EQ(site->servers().stop_broker(leader), 0);
+    write_numbered(east, "orders", "later", 2);
+    ASSERT_TRUE(reaches(west, "orders", bounds_of(east, "orders")));
+    site->start_broker(leader);
+    site->await_in_sync("orders");
+  }
+  EXPECT_TRUE(becomes_identical(east, west, "orders"));
+  EXPECT_EQ(bounds_of(west, "orders"), Bounds(0, 9));
+}
+
+TEST(LinkOutageTest, L11OffsetsAreCopiedAgainAfterAnOutageOnEitherSide) {
+  Site east, west;
+  east.create_topic("orders");
+  write_numbered(east, "orders", "v", 5);
+  commit(east, "billing", "orders", {1});
+  west.link_from(east, "orders");
+  ASSERT_TRUE(gets_offset(west, "billing", "orders", {1}));
+
+  ASSERT_EQ(east.servers().stop_broker(1), 0);
+  west.await("orders", "an error of the offset sync", [](const links::LinkReport& link) {
+    const auto sync = std::ranges::find(link.syncs, "offsets", &links::SyncReport::name);
+    return sync != link.syncs.end() && !sync->error.empty();
+  });
+  const std::string age =
+      R"(kafka_server_Link_Value{name="SyncAgeSeconds",link="orders",sync="offsets"})";
+  EXPECT_TRUE(eventually_slowly(kWaitMs, [&] { return west.servers().metric(1, age) > 1.0; }))
+      << "The metric does not show the age of the sync.";
+  east.start_broker(1);
+  commit(east, "billing", "orders", {2});
+  EXPECT_TRUE(gets_offset(west, "billing", "orders", {2}));
+
+  ASSERT_EQ(west.servers().stop_broker(1), 0);
+  commit(east, "billing", "orders", {3});
+  west.start_broker(1);
+  EXPECT_TRUE(gets_offset(west, "billing", "orders", {3}));
+}
+
+TEST(LinkOutageTest, AnUncleanElectionInTheSourceStopsTheMirror) {
+  Site east(2), west(2);
+  east.create_topic("orders", 1, {{"unclean.leader.election.enable", "true"}});
+  write_numbered(east, "orders", "v", 2);
+  west.link_from(east, "orders");
+  const int leader = east.leader_of("orders"), follower = 3 - leader;
+  ASSERT_EQ(east.servers().stop_broker(follower), 0);
+  write_numbered(east, "orders", "lost", 2);
+  ASSERT_TRUE(becomes_identical(east, west, "orders"));
+  const Texts mirrored = batches_of(west, 1, "orders");
+
+  // During the pause, the source grows beyond the mirror, so that its end reveals nothing.
+  west.run("link pause --name orders --execute --wait");
+  ASSERT_EQ(east.servers().stop_broker(leader), 0);
+  east.start_broker(follower);
+  write_numbered(east, "orders", "other", 3);
+  const std::string resume = "link resume --name orders --execute --wait --timeout 60";
+  EXPECT_THAT(west.run_rejected(resume), HasSubstr("other records than the mirror"));
+  await_stop(west, "other records than the mirror");
+  EXPECT_THAT(consume(west, "orders"), ElementsAre("0:v0", "1:v1", "2:lost0", "3:lost1"));
+  EXPECT_THAT(west.run_rejected(resume), HasSubstr("has stopped"));
+
+  const int mirror_leader = west.leader_of("orders");
+  west.run(kAccept);
+  EXPECT_TRUE(becomes_identical(east, west, "orders"));
+  EXPECT_EQ(stray_batches(west, mirror_leader, "orders"),
+            Texts(mirrored.begin() + 2, mirrored.end()));
+}
+
+TEST(LinkOutageTest, ASourceWithAnOlderDataDirectoryStopsTheMirror) {
+  Site east, west;
+  east.create_topic("orders");
+  write_numbered(east, "orders", "v", 2);
+  const std::string directory = east.servers().data_directory(1), backup = directory + "-backup";
+  ASSERT_EQ(east.servers().stop_broker(1), 0);
+  std::filesystem::copy(directory, backup, std::filesystem::copy_options::recursive);
+  east.start_broker(1);
+  write_numbered(east, "orders", "lost", 2);
+  west.link_from(east, "orders");
+  ASSERT_TRUE(becomes_identical(east, west, "orders"));
+  const Texts mirrored = batches_of(west, 1, "orders");
+
+  ASSERT_EQ(east.servers().stop_broker(1), 0);
+  std::filesystem::remove_all(directory);
+  std::filesystem::rename(backup, directory);
+  east.start_broker(1);
+  await_stop(west, "The source's log ends at offset 2, but the mirror's ends at 4");
+  EXPECT_EQ(batches_of(west, 1, "orders"), mirrored);
+
+  west.run(kAccept);
+  write(east, "orders");
+  EXPECT_TRUE(becomes_identical(east, west, "orders"));
+  EXPECT_EQ(stray_batches(west, 1, "orders"), Texts(mirrored.begin() + 2, mirrored.end()));
+}
+
+TEST(LinkOutageTest, L15ARecreatedTopicIsNotAppendedToItsPredecessor) {
+  Site east, west;
+  east.create_topic("orders");
+  write_numbered(east, "orders", "old", 2);
+  west.link_from(east, "orders");
+  ASSERT_TRUE(becomes_identical(east, west, "orders"));
+  ASSERT_EQ(east.admin().delete_topic("orders"), RdKafka::ERR_NO_ERROR);
+  await_stop(west, "no longer has topic orders");
+  ASSERT_TRUE(eventually(kWaitMs, [&] { return !east.znodes().stat("/brokers/topics/orders"); }));
+  east.create_topic("orders");
+  write_numbered(east, "orders", "new", 5);
+  await_stop(west, "was deleted and created again");
+  EXPECT_THAT(consume(west, "orders"), ElementsAre("0:old0", "1:old1"));
+
+  // The operator gives up the old records by deleting the mirror.
+  west.run("kafka-topics --delete --topic orders");
+  EXPECT_TRUE(becomes_identical(east, west, "orders"));
+}
+
+TEST(LinkOutageTest, AnotherClusterAtTheAddressOfTheSourceStopsTheMirror) {
+  Site east, west;
+  east.create_topic("orders");
+  write_numbered(east, "orders", "old", 2);
+  west.link_from(east, "orders");
+  ASSERT_TRUE(becomes_identical(east, west, "orders"));
+  ASSERT_EQ(east.servers().stop_broker(1), 0);
+  std::filesystem::remove_all(east.servers().data_directory(1));
+  east.start_broker(1, {{"zookeeper.connect", new_zookeeper_connect()}});
+  for (const char* topic : {"orders", "orders-new"}) east.create_topic(topic);
+  write_numbered(east, "orders", "new", 5);
+
+  await_stop(west, "belongs to cluster");
+  EXPECT_EQ(west.status("orders").mirrors.size(), 1U);
+  EXPECT_THAT(west.run_rejected("link promote --name orders --execute"),
+              HasSubstr("belongs to cluster"));
+  west.run("link failover --name orders --execute");
+  write(west, "orders", {.value = "west"});
+  EXPECT_THAT(consume(west, "orders"), ElementsAre("0:old0", "1:old1", "3:west"));
+}
+
+}  // namespace
+}  // namespace quokka::link_tests::outage
