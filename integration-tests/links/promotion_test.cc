@@ -18,7 +18,7 @@ using testing::ContainsRegex;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-// The first batch of a producer. Both clusters count producer ids from zero, so they share ids.
+// The first batch of a producer that has the same id in both clusters.
 WrittenBatch first_batch_of_producer(const std::string& value, int32_t partition = 0) {
   return {value,
           value,
@@ -145,8 +145,8 @@ TEST(LinkPromotionTest, AMirrorIsCompactedAndItsProducerResetSurvivesThat) {
   for (const char* stem : {"first", "second", "third"})
     ASSERT_TRUE(overwrite_until_compacted(west, stem));
 
-  // Without snapshots, the broker derives the producers from the compacted log.
-  ASSERT_EQ(west.servers().stop_broker(1), 0);
+  // After a crash without snapshots, the broker derives the producers from the compacted log.
+  west.servers().kill_broker(1);
   for (const auto& entry :
        std::filesystem::directory_iterator(west.servers().data_directory(1) + "/table-0"))
     if (entry.path().extension() == ".snapshot") std::filesystem::remove(entry.path());
