@@ -213,6 +213,7 @@ TEST(LinkPromotionTest, ReverseSavesTheExtraRecordsAndCopiesOnlyTheDifference) {
   write_numbered(east, "orders", "only-east", 3);
   write_numbered(west, "orders", "only-west", 5);
   commit(west, "billing", "orders", {13});
+  commit(east, "only-in-east", "orders", {12});
   const int leader = east.leader_of("orders");
   const Texts before = batches_of(east, leader, "orders");
 
@@ -228,6 +229,7 @@ TEST(LinkPromotionTest, ReverseSavesTheExtraRecordsAndCopiesOnlyTheDifference) {
   EXPECT_GT(fetched_bytes, 0);
   EXPECT_LT(fetched_bytes, kSharedBatchBytes);
   EXPECT_TRUE(gets_offset(east, "billing", "orders", {13}));
+  EXPECT_TRUE(gets_offset(east, "only-in-east", "orders", {10})) << "it would skip new records";
   EXPECT_FALSE(try_write(east, "orders", {}));
 
   east.run("link promote --name orders --execute");
