@@ -88,6 +88,7 @@ class BrokerMachine {
   bool may_have_offline_replicas() const { return is_leaving_ || has_had_full_disk_; }
   // For reading files past the faults.
   void set_observed(bool observed) { observed_ = observed; }
+  Disk& disk() { return disk_; }
   void forget_operations() { disk_.forget_operations(); }
 
  private:

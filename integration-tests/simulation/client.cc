@@ -27,7 +27,7 @@ ClientConnection& Client::connection(int broker) {
   auto& slot = connections_[broker];
   if (!slot) {
     ClientSettings settings;
-    settings.host = "b" + std::to_string(broker);
+    settings.host = "b" + std::to_string(broker + shape_.host_offset);
     settings.port = BrokerServer::kPort;
     settings.client_id = machine_.host;
     settings.connect_timeout = Duration::seconds(3);

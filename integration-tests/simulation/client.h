@@ -23,6 +23,7 @@ struct ClusterShape {
   int partitions = 2;
   bool durable = false;  // flush.messages=1
   bool compacted = false;
+  int host_offset = 0;  // of a second cluster: its broker 1 is on host b<1 + host_offset>
 };
 
 class Client {

@@ -1,5 +1,5 @@
 // simulate FIRST-LAST [--trace] [--only FAULT] [--seconds N]: runs seeds in two processes, says nothing of those that hold, and sums up at the end. A seed that
-// does not hold ends it with the command that plays it again.
+// does not hold ends it with the command that plays it again. With --links, each seed simulates two linked clusters, in one process.
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "integration-tests/simulation/link/link_world.h"
 #include "integration-tests/simulation/world.h"
 #include "protocol/base/log.h"
 
@@ -46,10 +47,11 @@ struct Options {
   uint64_t first = 1, last = 1;
   RunSettings run;
   bool each = false;  // a line for every seed
+  bool links = false;
 };
 
 int usage() {
-  std::fputs("usage: simulate FIRST-LAST [--trace] [--each] [--only FAULT] [--seconds N]\n", stderr);
+  std::fputs("usage: simulate FIRST-LAST [--trace] [--each] [--only FAULT] [--seconds N]\n       simulate FIRST-LAST --links [--trace] [--each]\n", stderr);
   return 2;
 }
 
@@ -59,6 +61,8 @@ bool read_options(int argc, char** argv, Options& options) {
     const std::string word = argv[i];
     if (word == "--trace") {
       options.run.trace = true;
+    } else if (word == "--links") {
+      options.links = true;
     } else if (word == "--each") {
       options.each = true;
     } else if (word == "--seconds" && i + 1 < argc) {
@@ -73,7 +77,7 @@ bool read_options(int argc, char** argv, Options& options) {
       return false;
     }
   }
-  return true;
+  return !options.links || (!options.run.only && options.run.disturbed == RunSettings().disturbed);
 }
 
 void run_share(const Options& options, uint64_t from, uint64_t step, int to) {
@@ -146,12 +150,32 @@ int sum_up(const Options& options, int from) {
   return violations.empty() && seeds == options.last - options.first + 1 ? 0 : 1;
 }
 
+int run_links(const Options& options) {
+  LinkCounts sum;
+  uint64_t violated = 0;
+  for (uint64_t seed = options.first; seed <= options.last; ++seed) {
+    const LinkRunReport report = run_link_seed({.seed = seed, .trace = options.run.trace, .restores = seed % 7 == 0});
+    sum += report.counts;
+    if (options.each || report.violation)
+      std::printf("seed %" PRIu64 ": fingerprint %016" PRIx64 ", %" PRIu64 " events, %.0f s%s%s\n", seed, report.fingerprint, report.events,
+                  static_cast<double>(report.simulated.us) / 1e6, report.violation ? ", " : "", report.violation.value_or("").c_str());
+    if (report.violation) {
+      ++violated;
+      std::printf("  again: make simulation LINKS=1 SEEDS=%" PRIu64 "-%" PRIu64 " TRACE=1\n", seed, seed);
+    }
+    std::fflush(stdout);
+  }
+  std::printf("%" PRIu64 " seeds, %" PRIu64 " violated\n%s\n", options.last - options.first + 1, violated, sum.str().c_str());
+  return violated == 0 ? 0 : 1;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   Options options;
   if (!read_options(argc, argv, options)) return usage();
   set_log_level(options.run.trace ? LogLevel::info : LogLevel::off);
+  if (options.links) return run_links(options);
   int ends[2];
   if (pipe(ends) != 0) return 1;
   std::vector<pid_t> children;

@@ -14,10 +14,9 @@ namespace quokka::simulation {
 
 namespace {
 
-constexpr uint32_t kRecordsMax = 16;  // of a transaction in one partition: the index is kept in the record's number
 constexpr int kTransactionTimeoutMs = 20'000;
 
-RecordId record_of(TransactionName transaction, uint32_t index) { return {transaction.producer, transaction.number * kRecordsMax + index}; }
+RecordId record_of(TransactionName transaction, uint32_t index) { return {transaction.producer, transaction.number * kTransactionRecordsMax + index}; }
 
 }  // namespace
 
@@ -294,7 +293,7 @@ void CommittedReader::fetch(int partition) {
     const auto next = visit_records(fetched.records.bytes.value_or(Bytes()), positions_[partition], true, std::move(aborted), true, scratch_,
                                     [&](const FetchedRecord& seen) {
                                       const auto id = seen.record.value ? decode_value(*seen.record.value) : std::nullopt;
-                                      if (id) transactions_.on_read(name_of(partition), {id->producer, id->number / kRecordsMax}, id->number % kRecordsMax);
+                                      if (id) transactions_.on_read(name_of(partition), {id->producer, id->number / kTransactionRecordsMax}, id->number % kTransactionRecordsMax);
                                       offsets_[name_of(partition)].push_back(seen.record.offset);
                                       return true;
                                     });

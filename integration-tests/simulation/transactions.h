@@ -19,6 +19,8 @@ namespace quokka::simulation {
 
 // `number` counts the transactions of a writer.
 using TransactionName = RecordId;
+// Of a transaction in one partition. The number of a record is that of its transaction times this, plus its index.
+inline constexpr uint32_t kTransactionRecordsMax = 16;
 
 class TransactionHistory {
  public:
