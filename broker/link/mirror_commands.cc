@@ -160,6 +160,23 @@ void follow(const MirrorCommandPtr& running) {
   });
 }
 
+// A leader stops if the source has deleted records that it lacks, and that stop may be stored just
+// before the permission to differ arrives.
+void follow_reversal(const MirrorCommandPtr& running) {
+  Link resumed = *running->control.link();
+  if (!running->command.is_executed || !resume_reversals(resumed, running->report.selected_topics))
+    return follow(running);
+  running->control.change(
+      [running](Link& stored) {
+        resume_reversals(stored, running->report.selected_topics);
+        return Status();
+      },
+      [running](const Status& status) {
+        if (!status) return running->done(status.error());
+        follow(running);
+      });
+}
+
 void on_progress_known(const MirrorCommandPtr& running) {
   LinkControl& control = running->control;
   const LinkCommand& command = running->command;
@@ -168,9 +185,9 @@ void on_progress_known(const MirrorCommandPtr& running) {
   if (!topics) return running->done(topics.error());
   running->report.selected_topics = *std::move(topics);
   running->unpromoted_before = unpromoted(*link, running->report.selected_topics);
-  if (command.action == LinkAction::create || command.action == LinkAction::alter ||
-      command.action == LinkAction::reverse)
+  if (command.action == LinkAction::create || command.action == LinkAction::alter)
     return follow(running);
+  if (command.action == LinkAction::reverse) return follow_reversal(running);
   plan(*link, command, control.progress(), running->report);
   if (!command.is_executed) return running->done(running->report);
   // A stop may be stored just before the permission to differ arrives.

@@ -78,6 +78,15 @@ Result<Mirror> reversed(const MirrorReport& theirs, const ClusterView& view) {
                 .fork_offsets = theirs.end_offsets};
 }
 
+// Returns false if the mirror has no stops.
+bool forget_stops(Mirror& mirror) {
+  if (mirror.stopped_partitions.empty()) return false;
+  ++mirror.attempt;
+  mirror.stopped_partitions.clear();
+  mirror.stop_reason.clear();
+  return true;
+}
+
 }  // namespace
 
 Status check_link_name(const std::string& link_name) {
@@ -136,12 +145,19 @@ Status resume_mirrors(Link& link, const std::vector<std::string>& topics, bool i
   for (const std::string& topic : topics) {
     Mirror& mirror = link.mirrors.at(topic);
     mirror.is_paused = false;
-    if (mirror.stopped_partitions.empty()) continue;
-    ++mirror.attempt;
-    mirror.stopped_partitions.clear();
-    mirror.stop_reason.clear();
+    forget_stops(mirror);
   }
   return {};
+}
+
+bool resume_reversals(Link& link, const std::vector<std::string>& topics) {
+  bool is_changed = false;
+  for (const std::string& topic : topics) {
+    const auto found = link.mirrors.find(topic);
+    if (found != link.mirrors.end() && found->second.state == MirrorState::reversing)
+      is_changed = forget_stops(found->second) || is_changed;
+  }
+  return is_changed;
 }
 
 Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& forward,

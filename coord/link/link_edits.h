@@ -20,6 +20,8 @@ std::vector<std::string> describe_changes(const LinkOptions& before, const LinkO
 void pause_mirrors(Link& link, const std::vector<std::string>& topics, bool is_whole_link);
 // Also forgets the stops of these mirrors, so that their leaders compare the logs again.
 Status resume_mirrors(Link& link, const std::vector<std::string>& topics, bool is_whole_link);
+// Forgets the stops of those mirrors that are reversing. Returns false if they had none.
+bool resume_reversals(Link& link, const std::vector<std::string>& topics);
 
 // Makes the topics of this cluster mirrors again that `forward`, a link of the other cluster, has
 // promoted. `selectors` are as in LinkCommand. Returns the names of all selected topics, including
