@@ -15,8 +15,8 @@ constexpr Duration kOutdatedAfterMin = Duration::seconds(60);
 
 std::optional<Offset> fork_of(const Mirror& mirror, PartitionIndex partition) {
   const auto index = static_cast<size_t>(partition.value);
-  if (mirror.state != MirrorState::reversing || index >= mirror.fork_offsets.size()) return {};
-  return Offset(mirror.fork_offsets[index]);
+  if (mirror.state != MirrorState::reversing) return {};
+  return Offset(index < mirror.fork_offsets.size() ? mirror.fork_offsets[index] : -1);
 }
 
 bool detaches(const Error& error) {

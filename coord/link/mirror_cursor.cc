@@ -41,14 +41,16 @@ void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset so
   source_start_ = source_start;
   source_end_ = source_end;
   low_ = std::max(log.start, source_start);
-  if (fork_ && log.end <= *fork_) fork_.reset();
+  if (fork_ && log.end <= std::max(*fork_, Offset(0))) fork_.reset();
   if (!fork_) return check_end();
   // The last batch proves nothing here. A producer may have sent it to both clusters, and it may
   // have got the same offset in both. The source's batch at the fork is its producer boundary.
-  if (*fork_ < low_ || *fork_ >= source_end)
-    return on_difference(*fork_, Step::detached, kUnreversed);
+  // If the fork is unknown, the last batch is the only evidence, and the source must still have it.
+  const Offset probed = fork_->value >= 0 ? *fork_ : Offset(log.end.value - 1);
+  if (probed < low_ || probed >= source_end)
+    return on_difference(probed, Step::detached, kUnreversed);
   probe_ = Probe::fork;
-  go(Step::compare, *fork_);
+  go(Step::compare, probed);
 }
 
 void MirrorCursor::check_end() {

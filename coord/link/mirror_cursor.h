@@ -34,7 +34,8 @@ class MirrorCursor {
     bool is_outdated = false;
   };
 
-  // `fork` is the offset from which the log of a reversed mirror may have records of its own.
+  // `fork` is the offset from which the log of a reversed mirror may have records of its own. It is
+  // -1 if the source has forgotten where it was promoted.
   explicit MirrorCursor(std::optional<Offset> fork = std::nullopt) : fork_(fork) {}
 
   Step step() const { return step_; }

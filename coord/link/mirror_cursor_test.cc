@@ -126,6 +126,17 @@ TEST(MirrorCursor, AnEqualLastBatchDoesNotHideRecordsBehindTheFork) {
       << "a new leader does not truncate again";
 }
 
+TEST(MirrorCursor, AnUnknownForkNeedsTheLastBatchInBothLogs) {
+  const Offset unknown;
+  const ModelLog old_source = ModelLog().add(5, 1).add(2, 2);
+  ModelLog promoted = ModelLog().add(5, 1).add(4, 3);
+  promoted.batches.erase(promoted.batches.begin() + 6);  // by compaction
+  EXPECT_EQ(outcome(old_source, promoted, false, unknown), at(Step::detached));
+  EXPECT_EQ(outcome(old_source, promoted, true, unknown), at(Step::truncate, 5));
+  EXPECT_EQ(outcome(ModelLog().add(5, 1), promoted, false, unknown), at(Step::copy, 5));
+  EXPECT_EQ(outcome({}, promoted, false, unknown), at(Step::copy, 0));
+}
+
 TEST(MirrorCursor, AnOutdatedCompactedLogIsCopiedAgain) {
   ModelLog local = ModelLog().add(5, 1).add(2, 2);
   local.is_compacted = local.is_outdated = true;
