@@ -118,6 +118,7 @@ run_rest_of_ci() {
   step "mixed cluster" short-mixed-test
   step packages install-test
   step simulation VARIANT=shipped simulation SEEDS=1-250
+  step "simulation of links" VARIANT=shipped simulation LINKS=1 SEEDS=1-40
   step "simulation, both compilers" compare-simulations SEEDS=1-12
   end_in_background "sanitizer build"
   # The next steps often leave a CPU idle.

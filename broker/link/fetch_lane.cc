@@ -11,7 +11,7 @@ namespace {
 constexpr int16_t kFetchWithIdsVersion = 13;
 constexpr int32_t kFetchWaitMs = 500;
 constexpr Duration kFetchTimeout = Duration::seconds(30);
-constexpr int32_t kLaneBytesMax = 64 << 20;
+constexpr int32_t kNearbyBytes = 4 << 20, kLaneBytesMax = 64 << 20;
 // A response below this size is followed by a short pause. One request then carries many batches,
 // which saves most of the CPU that a steady trickle would cost both clusters.
 constexpr int64_t kSmallResponseBytes = 256 << 10;
@@ -251,19 +251,17 @@ void FetchLane::on_appended(const MirroredPartitionPtr& partition, uint64_t roun
   plan_fetch();
 }
 
-// Small responses stay in the CPU's cache, but each one costs a round trip. So they grow only
-// while a full one takes long, and not so far that a slow network would time out.
+// Small responses stay in the CPU's cache, but each one costs a round trip. So they grow only while
+// the round trip is much of a full response's time, and not so far that a slow network times out.
 void FetchLane::adapt_size(int64_t bytes, int32_t bytes_max) {
-  const Duration took = responded_at_ - sent_at_;
   if (bytes < bytes_max / 2) return;
-  const Duration quick = Duration::millis(20), slow = Duration::millis(40);
-  const int64_t least = 4 * FetchBudget::kResponseBytesMin;
-  if (took > Duration::seconds(2))
+  const Duration took = responded_at_ - sent_at_;
+  quickest_ = std::min(quickest_, took);
+  const bool is_distant = quickest_ > Duration::millis(10) && took.us < 3 * quickest_.us;
+  if (took > Duration::seconds(3))
     wanted_bytes_ = std::max(FetchBudget::kResponseBytesMin, wanted_bytes_ / 2);
-  else if (wanted_bytes_ < least || (took > slow && took < Duration::millis(250)))
+  else if (took < Duration::seconds(1) && (wanted_bytes_ < kNearbyBytes || is_distant))
     wanted_bytes_ = std::min<int64_t>(kLaneBytesMax, wanted_bytes_ * 2);
-  else if (took < quick)
-    wanted_bytes_ = std::max(least, wanted_bytes_ / 2);
 }
 
 void FetchLane::release_all(const Error* error) {
