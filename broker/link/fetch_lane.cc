@@ -10,7 +10,7 @@ namespace {
 
 constexpr int16_t kFetchWithIdsVersion = 13;
 constexpr int32_t kFetchWaitMs = 500;
-constexpr Duration kFetchTimeout = Duration::seconds(30);
+constexpr Duration kFetchTimeout = Duration::seconds(30), kOverdueAfter = Duration::seconds(8);
 constexpr int32_t kNearbyBytes = 4 << 20, kLaneBytesMax = 64 << 20;
 // A response below this size is followed by a short pause. One request then carries many batches,
 // which saves most of the CPU that a steady trickle would cost both clusters.
@@ -64,6 +64,10 @@ void FetchLane::remove(MirroredPartition& partition) {
 void FetchLane::credit(MirroredPartition& partition) const {
   if (members_.at(partition.source).is_confirmed)
     partition.lag.on_unchanged(partition.position(), responded_at_);
+}
+
+bool FetchLane::is_overdue() const {
+  return is_in_flight_ && version_ >= 0 && scope_.loop().now() - sent_at_ > kOverdueAfter;
 }
 
 void FetchLane::plan_fetch() {

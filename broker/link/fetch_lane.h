@@ -33,6 +33,8 @@ class FetchLane {
   void add(const MirroredPartitionPtr& partition);
   void remove(MirroredPartition& partition);
   bool is_empty() const { return members_.empty(); }
+  // True if the source has not responded for long, although the fetch has not timed out yet.
+  bool is_overdue() const;
   // Updates the lag of a member that the responses have omitted because it is unchanged.
   void credit(MirroredPartition& partition) const;
 

@@ -249,7 +249,10 @@ std::vector<MirrorProgress> LinkFetcher::progress() {
     if (mirrors.empty() || mirrors.back().mirror != partition->mirror_id)
       mirrors.push_back({partition->mirror_id, partition->attempt});
     if (partition->lane != nullptr) partition->lane->credit(*partition);
-    mirrors.back().partitions.push_back(partition->progress(now));
+    PartitionProgress& told = mirrors.back().partitions.emplace_back(partition->progress(now));
+    if (partition->lane == nullptr || !partition->lane->is_overdue()) continue;
+    told.phase = PartitionPhase::stalled;
+    told.problem = "Its leader in the source does not respond.";
   }
   return mirrors;
 }

@@ -180,13 +180,31 @@ void LinkSetup::read_their_links() {
   });
 }
 
+Status LinkSetup::check_reversed(const std::string& topic, const Mirror& mirror) const {
+  const Result<const SourceTopic*> found = find_source_topic(cluster_, mirror);
+  if (!found) return found.error();
+  if (std::ssize((*found)->leaders) < mirror.partition_count)
+    return invalid_request(
+        fmt::format("Topic {} has {} partitions here, but only {} in the other cluster. Add "
+                    "partitions there first.",
+                    topic, mirror.partition_count, (*found)->leaders.size()));
+  for (const auto& [other, link] : store_.links()) {
+    const auto theirs = link->mirrors.find(topic);
+    if (other != link_.name && theirs != link->mirrors.end() &&
+        theirs->second.state != MirrorState::promoted)
+      return invalid_request("Topic " + topic + " is a mirror of link " + other + ".");
+  }
+  return {};
+}
+
 void LinkSetup::plan_reversal() {
   if (command_.action != LinkAction::reverse) return next();
   const auto forward = std::ranges::find(*their_links_, link_.name, &LinkReport::name);
   if (forward == their_links_->end() || forward->source_cluster_id != own_cluster_id())
     return next(invalid_request(fmt::format(
         "The cluster at {} has no link {} from this cluster. For `reverse`, --bootstrap-server "
-        "names the former source, and --source-bootstrap-server the cluster that was promoted.",
+        "names the former source, and --source-bootstrap-server the cluster that was promoted. If "
+        "that link was deleted, save and delete the topics here, and create a new link.",
         link_.options.source_servers, link_.name)));
   if (!before_) {
     link_.options = forward->options;
@@ -199,12 +217,7 @@ void LinkSetup::plan_reversal() {
   NewMirrors reversed;
   for (const std::string& topic : *topics) {
     Mirror& mirror = link_.mirrors.at(topic);
-    if (const auto found = find_source_topic(cluster_, mirror); !found) return next(found.error());
-    for (const auto& [other, link] : store_.links())
-      if (const auto theirs = link->mirrors.find(topic);
-          other != link_.name && theirs != link->mirrors.end() &&
-          theirs->second.state != MirrorState::promoted)
-        return next(invalid_request("Topic " + topic + " is a mirror of link " + other + "."));
+    if (const Status usable = check_reversed(topic, mirror); !usable) return next(usable);
     reversed.mirrors[topic] = mirror;
     if (!mirror.id.is_zero()) continue;
     mirror.id = draw_id(context_.ports().random);
@@ -213,9 +226,14 @@ void LinkSetup::plan_reversal() {
   report_.selected_topics = *std::move(topics);
   report_.steps = {
       fmt::format("Make these topics read-only mirrors of cluster {} at {}: {}.", cluster_.id,
-                  link_.options.source_servers, list_text(report_.selected_topics)),
+                  link_.options.source_servers,
+                  report_.selected_topics.empty() ? "none" : list_text(report_.selected_topics)),
       "Move the records that only this cluster has into directories with the suffix -stray.",
       "Copy what the other cluster has got since its promotion."};
+  if (const auto own = topics_left_out(*forward, *context_.view().get()); !own.empty())
+    report_.warnings.push_back(
+        "The other cluster never got these topics, so they stay writable here, and have no copy: " +
+        list_text(own) + ".");
   next(check_topic_acls(reversed, cluster_));
 }
 
@@ -246,8 +264,9 @@ void LinkSetup::plan_topics() {
   }
   if (grown.mirrors.empty())
     report_.warnings.emplace_back(
-        "No topic of the source matches yet. --topic is a regular expression for whole names, and "
-        "the link's user sees only the topics that it may describe.");
+        "No topic of the source matches yet. --topic is a regular expression for whole names, not "
+        "a list, and can be repeated. "
+        "The link's user sees only the topics that it may describe.");
   if (const Result<std::string> fits = encode_link(grown, true); !fits) return next(fits.error());
   next(check_topic_acls(*found, cluster_));
 }

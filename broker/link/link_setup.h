@@ -30,6 +30,7 @@ class LinkSetup {
   void describe_source();
   void check_brokers();
   void read_their_links();
+  Status check_reversed(const std::string& topic, const Mirror& mirror) const;
   void plan_reversal();
   void plan_topics();
   void check_groups();

@@ -62,10 +62,14 @@ void plan(const Link& link, const LinkCommand& command, const LinkProgress& prog
           "records that the source has deleted.");
   } else {
     plan_failover(link, topics, progress, report);
-    if (command.action == LinkAction::remove)
-      report.steps.push_back("Delete link " + link.name + ". No record is deleted.");
-    else if (is_whole && link.state <= LinkState::paused)
+    if (command.action != LinkAction::remove && is_whole && link.state <= LinkState::paused)
       report.steps.emplace_back("Create no further mirrors.");
+    if (command.action != LinkAction::remove) return;
+    report.steps.push_back("Delete link " + link.name + ". No record is deleted.");
+    if (!link.mirrors.empty())
+      report.warnings.emplace_back(
+          "`quokka link reverse` needs this link. Without it, the source can become a mirror only "
+          "by a new copy of its topics.");
   }
 }
 
@@ -140,8 +144,11 @@ void follow(const MirrorCommandPtr& running) {
   const LinkAction action = running->command.action;
   if (action == LinkAction::failover || action == LinkAction::remove)
     // The first poll seals the partitions, and the second confirms that the brokers know it.
-    return control.poll(
-        {}, [running] { running->control.poll({}, [running] { finish_failover(running); }); });
+    return control.poll({}, [running] {
+      if (!unpromoted(*running->control.link(), running->report.selected_topics).empty())
+        return finish_failover(running);
+      running->control.poll({}, [running] { finish_failover(running); });
+    });
   const LinkPtr link = control.link();
   std::vector<Uuid> realigned;
   for (const std::string& topic : unpromoted(*link, running->report.selected_topics))

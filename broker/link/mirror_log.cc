@@ -157,8 +157,9 @@ Status MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directori
   if (!path->empty())
     log_warn(
         "Truncated the mirror {} from offset {} to {} on an operator's command, because it differs "
-        "from its source. The removed records are kept in {}. {}",
-        name, before.log_end, *cut, *path, kHowToReadStray);
+        "from its source. The removed records are kept in {}, where kafka-dump-log.sh "
+        "--print-data-log can read them",
+        name, before.log_end, *cut, *path);
   return directories.upkeep().finish_truncation(shared);
 }
 

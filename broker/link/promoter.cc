@@ -9,7 +9,7 @@ namespace quokka::links {
 namespace {
 
 constexpr Duration kProofLifetime = Duration::seconds(60);
-// A command that finds an older promotion does not check the source again.
+// An older promotion is not that of the command.
 constexpr int64_t kRecentPromotionMs = 300'000;
 
 Error unproven(const Error& cause) {
@@ -80,6 +80,9 @@ bool Promoter::select(const AttemptPtr& attempt) {
   const bool may_gain_topics =
       attempt->command.selected_topics.empty() && attempt->link->state <= LinkState::paused;
   if (!attempt->topics.empty() || may_gain_topics) return true;
+  for (const std::string& topic : *selected)
+    if (attempt->link->mirrors.at(topic).state == MirrorState::promoting)
+      attempt->report.steps = {"Complete the promotion that has begun."};
   await_writable(attempt);
   return false;
 }
@@ -186,13 +189,17 @@ void Promoter::await_writable(const AttemptPtr& attempt) {
 // Nothing can keep a producer from writing to the source right after the proof.
 void Promoter::check_source_afterwards(const AttemptPtr& attempt) {
   const int64_t now_ms = control_.context().loop().wall_now().ms;
-  attempt->topics.clear();
+  std::vector<std::string> all, recent;
   for (const std::string& topic : attempt->report.selected_topics) {
     const auto found = attempt->link->mirrors.find(topic);
-    if (found != attempt->link->mirrors.end() && !found->second.promotion.is_failover &&
-        now_ms - found->second.promotion.lag_at_ms < kRecentPromotionMs)
-      attempt->topics.push_back(topic);
+    if (found == attempt->link->mirrors.end()) continue;
+    const Promotion& promotion = found->second.promotion;
+    all.push_back(topic);
+    if (!promotion.is_failover && now_ms - promotion.at_ms < kRecentPromotionMs)
+      recent.push_back(topic);
   }
+  // A command that has found nothing to promote may have gone to the wrong cluster.
+  attempt->topics = recent.empty() ? all : recent;
   if (attempt->topics.empty()) return attempt->done(attempt->report);
   read_ends(attempt, [attempt](const Status& read) {
     if (!read) {

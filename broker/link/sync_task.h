@@ -38,7 +38,9 @@ class SyncTask {
     succeeded_at_ = loop_.now();
     error_.clear();
   }
-  SyncReport report() const { return {name_, (loop_.now() - succeeded_at_).to_millis(), error_}; }
+  SyncReport report() const {
+    return {name_, (loop_.now() - succeeded_at_).to_millis(), error_, has_succeeded_};
+  }
 
  private:
   void begin() {
@@ -46,6 +48,7 @@ class SyncTask {
     work_([this, served = std::exchange(waiting_, {})](const Status& status) mutable {
       is_running_ = false;
       if (status) {
+        has_succeeded_ = true;
         skip();
       } else if (error_ != status.error().message) {
         error_ = status.error().message;
@@ -60,7 +63,7 @@ class SyncTask {
   const std::string link_, name_;
   Loop& loop_;
   const std::function<void(Done)> work_;
-  bool is_running_ = false;
+  bool is_running_ = false, has_succeeded_ = false;
   std::vector<Done> waiting_;
   MonoTime succeeded_at_;
   std::string error_;

@@ -355,7 +355,8 @@ Status PartitionFollower::keep_committed(Truncation decide) {
   log_error(
       "Truncating {} below its high watermark: the leader does not have the committed records "
       "from offset {} on, as after an unclean leader election or after ZooKeeper was restored "
-      "from a backup. The records are not deleted: they are kept in {}. {}",
+      "from a backup, or on a command of `quokka link`. The records are not deleted: they are kept "
+      "in {}. {}",
       name_, *from, *path, kHowToReadStray);
   return {};
 }

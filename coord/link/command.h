@@ -69,9 +69,10 @@ struct MirrorReport {
 
 // One of the controller's periodic tasks.
 struct SyncReport {
-  std::string name{};   // topics, configs, offsets or acls
-  int64_t age_ms = -1;  // since its last success, or since this controller took over
-  std::string error{};  // of its last attempt
+  std::string name{};          // topics, configs, offsets or acls
+  int64_t age_ms = -1;         // since its last success, or since this controller took over
+  std::string error{};         // of its last attempt
+  bool has_succeeded = false;  // under this controller
 };
 
 struct LinkReport {

@@ -41,6 +41,7 @@ struct Promotion {
   int64_t lag_at_ms = -1;     // when that lag was known
   int64_t aborted_count = 0;  // `aborted` lists only the first few
   std::vector<ForcedAbort> aborted{};
+  int64_t at_ms = 0;
 
   bool operator==(const Promotion&) const = default;
 };

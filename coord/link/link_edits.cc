@@ -54,15 +54,11 @@ Result<Mirror> reversed(const MirrorReport& theirs, const ClusterView& view) {
   const TopicView* local = view.topic(topic);
   if (local == nullptr ||
       (!theirs.source_topic_id.is_zero() && local->id != theirs.source_topic_id))
-    return invalid_request(fmt::format(
-        "This cluster no longer has the topic {0} that was mirrored. Leave it out with --topic. If "
-        "no topic {0} exists here, the reversed link copies it from its start.",
-        topic));
-  if (std::ssize(local->partitions) > theirs.partition_count)
-    return invalid_request(fmt::format(
-        "Topic {} has {} partitions here, but had only {} in the other cluster at its promotion. "
-        "Leave it out with --topic.",
-        topic, local->partitions.size(), theirs.partition_count));
+    return invalid_request(
+        fmt::format("This cluster no longer has the topic {0} that was mirrored: it was deleted, "
+                    "and perhaps created again. Choose only the other topics with --topic. Once no "
+                    "topic {0} exists here, the reversed link copies it from its start.",
+                    topic));
   for (const PartitionView& partition : local->partitions)
     if (partition.leader.value < 0 || !partition.offline_replicas.empty())
       return invalid_request(fmt::format(
@@ -171,7 +167,7 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
     candidates.mirrors[mirror.source_topic];
     promoted[mirror.source_topic] = &mirror;
   }
-  if (promoted.empty())
+  if (std::ranges::count(forward.mirrors, "promoted", &MirrorReport::state) == 0)
     return invalid_request(fmt::format(
         "Link {} of the other cluster has promoted none of this cluster's topics. Run `quokka link "
         "promote` or `failover` there first.",
@@ -191,6 +187,17 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
     if (!mirror) return mirror.error();
     link.mirrors[topic] = *std::move(mirror);
   }
+  return topics;
+}
+
+std::vector<std::string> topics_left_out(const LinkReport& forward, const ClusterView& view) {
+  SourceCluster own;
+  view.for_each_topic([&](const TopicView& topic) { own.topics[topic.name].leaders.resize(1); });
+  Link theirs{.options = forward.options};
+  for (const MirrorReport& mirror : forward.mirrors) theirs.mirrors[mirror.topic];
+  std::vector<std::string> topics;
+  if (const Result<NewMirrors> found = find_new_mirrors(theirs, own, {}, ClusterView(), {}))
+    for (const auto& [topic, mirror] : found->mirrors) topics.push_back(mirror.source_topic);
   return topics;
 }
 

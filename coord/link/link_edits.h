@@ -30,4 +30,7 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
                                                  const std::vector<std::string>& selectors,
                                                  const ClusterView& view);
 
+// Returns the topics of this cluster that `forward` would have mirrored, but has never seen.
+std::vector<std::string> topics_left_out(const LinkReport& forward, const ClusterView& view);
+
 }  // namespace quokka::links

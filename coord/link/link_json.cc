@@ -51,7 +51,7 @@ struct Raw {
   }
 FIELDS(ForcedAbort, FIELD(partition), FIELD(producer_id), FIELD(first_offset))
 FIELDS(Promotion, FIELD(is_failover), FIELD(lag_records), FIELD(lag_at_ms), FIELD(aborted_count),
-       FIELD(aborted))
+       FIELD(aborted), FIELD(at_ms))
 FIELDS(Mirror, FIELD(id), FIELD(reversed_id), FIELD(topic_id), FIELD(source_topic),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(is_paused),
        FIELD(since_ms), FIELD(attempt), FIELD(stopped_partitions), FIELD(stop_reason),
@@ -86,7 +86,7 @@ FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kep
 FIELDS(MirrorReport, FIELD(topic), FIELD(source_topic), FIELD(id), FIELD(topic_id),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(lag_records),
        FIELD(lag_ms), FIELD(problem), FIELD(partitions), FIELD(end_offsets), FIELD(promotion))
-FIELDS(SyncReport, FIELD(name), FIELD(age_ms), FIELD(error))
+FIELDS(SyncReport, FIELD(name), FIELD(age_ms), FIELD(error), FIELD(has_succeeded))
 FIELDS(LinkReport, FIELD(name), FIELD(state), FIELD(options), FIELD(source_cluster_id),
        FIELD(security), FIELD(lag_records), FIELD(lag_ms), FIELD(mirrors), FIELD(syncs),
        FIELD(warnings))

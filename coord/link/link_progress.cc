@@ -50,23 +50,27 @@ void finish_promotion(Mirror& mirror, const LinkProgress& progress, size_t& stor
   }
 }
 
-std::string why_unsealed(const std::string& topic, const Mirror& mirror,
-                         const LinkProgress& progress) {
+}  // namespace
+
+std::string why_not_promoted(const std::string& topic, const Mirror& mirror,
+                             const LinkProgress& progress) {
   for (int32_t index = 0; index < mirror.partition_count; ++index) {
     const PartitionProgress* partition = progress.find(mirror, index);
     if (partition == nullptr)
-      return fmt::format("Partition {}-{} has no leader that responds.", topic, index);
+      return fmt::format("Partition {}-{} has no leader that responds. `quokka explain` says why.",
+                         topic, index);
+    if (partition->phase == PartitionPhase::sealing)
+      return fmt::format(
+          "Partition {}-{} has not committed its promotion yet. If too few of its replicas are in "
+          "sync, start their brokers, which `quokka explain` names, or lower the topic's "
+          "min.insync.replicas.",
+          topic, index);
     if (partition->phase != PartitionPhase::sealed)
-      return fmt::format("Partition {}-{} is not sealed yet. {}", topic, index,
-                         partition->problem.empty()
-                             ? "Its in-sync replicas must copy its end, and they must be at least "
-                               "min.insync.replicas."
-                             : partition->problem);
+      return fmt::format("The leader of {}-{} has not written its promotion yet. {}", topic, index,
+                         partition->problem);
   }
   return fmt::format("The promotion of topic {} is being stored in ZooKeeper.", topic);
 }
-
-}  // namespace
 
 void LinkProgress::add(BrokerId broker, const OrderResults& results) {
   revisions_[broker] = results.revision;
@@ -150,6 +154,7 @@ void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is
       return each.lag_records >= 0;
     });
     mirror.promotion = {is_failover, is_known ? lag : -1, is_known ? now.ms - silent_ms : -1};
+    mirror.promotion.at_ms = now.ms;
     mirror.state = MirrorState::promoting;
     mirror.is_paused = false;
     mirror.stopped_partitions.clear();
@@ -163,7 +168,7 @@ std::string why_not_writable(const Link& link, const std::vector<std::string>& t
     const auto found = link.mirrors.find(topic);
     if (found == link.mirrors.end()) continue;
     const Mirror& mirror = found->second;
-    if (mirror.state != MirrorState::promoted) return why_unsealed(topic, mirror, progress);
+    if (mirror.state != MirrorState::promoted) return why_not_promoted(topic, mirror, progress);
     const TopicView* local = view.topic(mirror.topic_id);
     if (local == nullptr) continue;  // It has been deleted since.
     for (const PartitionView& partition : local->partitions) {

@@ -45,6 +45,10 @@ void advance_mirrors(Link& link, const LinkProgress& progress);
 void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is_failover,
                      const LinkProgress& progress, WallTime now);
 
+// Returns what a promoting mirror waits for.
+std::string why_not_promoted(const std::string& topic, const Mirror& mirror,
+                             const LinkProgress& progress);
+
 // Returns why one of the topics does not take writes yet, or "" if all do.
 std::string why_not_writable(const Link& link, const std::vector<std::string>& topics,
                              const LinkProgress& progress, const ClusterView& view);

@@ -60,6 +60,8 @@ MirrorReport report_of_mirror(const Link& link, const std::string& topic, const 
     report.end_offsets = mirror.fork_offsets;
     report.promotion = mirror.promotion;
   }
+  if (progress != nullptr && mirror.state == MirrorState::promoting)
+    report.problem = why_not_promoted(topic, mirror, *progress);
   if (progress == nullptr || !mirror.is_fetched()) return report;
   const std::string trouble = add_partitions(topic, mirror, *progress, lists_partitions, report);
   if (mirror.state == MirrorState::mirroring && !trouble.empty()) report.state = trouble;
@@ -79,6 +81,10 @@ std::optional<Problem> problem_of(const std::string& link, const MirrorReport& m
         "If the mirror has the records that count, run `quokka link failover`. To follow the "
         "source, run `quokka link resume --accept-differences`, which sets the mirror's extra "
         "records aside. If the source's topic was replaced, delete the mirror to copy the new one.";
+  } else if (mirror.state == "promoting") {
+    problem.kind = "mirror-stalled";
+    problem.cause = intro + " does not take writes yet. " + mirror.problem;
+    problem.advice = "The controller completes the promotion as soon as it can.";
   } else if (!mirror.problem.empty() && mirror.state != "paused") {
     problem.kind = "mirror-stalled";
     problem.cause = intro + " makes no progress. " + mirror.problem;
@@ -117,6 +123,8 @@ LinkReport report_of(const Link& link, const LinkProgress* progress, bool lists_
     report.lag_ms = std::max(report.lag_ms, added.lag_ms);
   }
   if (progress == nullptr) return report;
+  if (link.state == LinkState::deleting)
+    report.warnings.emplace_back("The link stays until `quokka link delete` has run to its end.");
   for (const auto& [broker, why] : progress->silent())
     report.warnings.push_back(fmt::format("Broker {} {}.", broker.value, why));
   return report;

@@ -164,10 +164,10 @@ TEST(LinkProgress, ATopicIsWritableOnlyWhenItIsSealedAndItsLeadersKnowThat) {
   link.revision = 5;
   const ClusterViewPtr view = view_with("orders", {2, 2});
   begin_promotion(link, {"orders"}, true, progress_of({.lag_records = 3, .silent_ms = 40}), {100});
-  EXPECT_EQ(link.mirrors["orders"].promotion, (Promotion{true, 3, 60}));
+  EXPECT_EQ(link.mirrors["orders"].promotion, (Promotion{true, 3, 60, 0, {}, 100}));
   const LinkProgress sealing = progress_of({.phase = PartitionPhase::sealing, .sealed_at = 7});
   advance_mirrors(link, sealing);
-  EXPECT_SAYS(why_not_writable(link, {"orders"}, sealing, *view), "not sealed");
+  EXPECT_SAYS(why_not_writable(link, {"orders"}, sealing, *view), "min.insync.replicas");
   // A new leader appends a second boundary, and finds no open transaction any more.
   LinkProgress sealed = progress_of({.phase = PartitionPhase::sealed, .sealed_at = 9});
   sealed.inherit(
@@ -211,6 +211,13 @@ TEST(PromotionProof, ANewControllerFindsRecordsThatFollowedThePromotion) {
   EXPECT_TRUE(check_nothing_followed(link, {"orders"}, {{kOrders0, Offset(9)}}, {}).ok());
   EXPECT_SAYS(message_of(check_nothing_followed(link, {"orders"}, {{kOrders0, Offset(12)}}, {})),
               "offsets 9 to 11");
+}
+
+TEST(Reversal, NamesTheMatchingTopicsThatTheOtherClusterNeverGot) {
+  const LinkReport forward = report_of(link_of_orders(MirrorState::promoted), nullptr, false);
+  EXPECT_EQ(topics_left_out(forward, *view_with("orders.late", {})), Names{"orders.late"});
+  EXPECT_EQ(topics_left_out(forward, *view_with("orders", {})), Names());
+  EXPECT_EQ(topics_left_out(forward, *view_with("payments", {})), Names());
 }
 
 TEST(Reversal, NeedsTheVeryTopicThatWasMirroredAndHappensOnce) {

@@ -49,9 +49,7 @@ class MirrorLag {
     progress.lag_records = is_known ? std::max<int64_t>(0, source_end_ - position_) : -1;
     const bool is_silent = now - seen_at_ > kSilenceMax;
     progress.silent_ms = is_silent ? (now - seen_at_).to_millis() : 0;
-    // Until the first response, the log's last write says nothing about an idle partition.
-    const Duration lag = is_known ? behind(now) : now - seen_at_;
-    progress.lag_ms = progress.lag_records > 0 || is_silent ? lag.to_millis() : 0;
+    progress.lag_ms = progress.lag_records > 0 || is_silent ? behind(now).to_millis() : 0;
   }
 
  private:

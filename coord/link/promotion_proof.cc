@@ -85,9 +85,11 @@ Status check_nothing_followed(const Link& link, const std::vector<std::string>& 
       const int64_t fork = exact == proven.end() ? mirror.fork_offsets[index] : exact->second.value;
       if (end != source_ends.end() && end->second.value > fork)
         return invalid_request(fmt::format(
-            "The topics are writable, but the source has been written to since the promotion. "
-            "This cluster lacks offsets {} to {} of its partition {}, and perhaps others. Stop "
-            "that producer, and copy those records with a consumer.",
+            "The topics are writable, but the source has been written to since their promotion. "
+            "This cluster lacks offsets {} to {} of its partition {}, and perhaps others. If the "
+            "link was reversed, --bootstrap-server must name the other cluster. Otherwise stop "
+            "that "
+            "producer, and copy those records with a consumer.",
             fork, end->second.value - 1, partition.str()));
     }
   }

@@ -190,7 +190,7 @@ TEST(LinkPromotionTest, L7FailoverSucceedsOnlyOnceTheTopicsTakeWrites) {
   ASSERT_TRUE(becomes_identical(east, west, "orders"));
   ASSERT_EQ(west.servers().stop_broker(2), 0);
   EXPECT_THAT(west.run_rejected("link failover --name orders --execute --timeout 1"),
-              HasSubstr("is not sealed yet"));
+              HasSubstr("min.insync.replicas"));
   EXPECT_FALSE(try_write(west, "orders", {}));
 
   west.servers().start_broker(2);
@@ -234,6 +234,10 @@ TEST(LinkPromotionTest, ReverseSavesTheExtraRecordsAndCopiesOnlyTheDifference) {
 
   east.run("link promote --name orders --execute");
   EXPECT_EQ(write(east, "orders"), 17);
+  // West's link still says that west was promoted.
+  EXPECT_THAT(west.run_rejected("link promote --name orders --execute"),
+              HasSubstr("must name the other cluster"));
+  EXPECT_THAT(west.run("link failover --name orders --execute"), HasSubstr("already promoted"));
 }
 
 }  // namespace

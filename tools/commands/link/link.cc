@@ -46,7 +46,7 @@ Status add_security(const Options& options, LinkCommand& command) {
   return {};
 }
 
-// Repeats the command until it is complete.
+// Repeats the command until it is complete. The result has the first steps that were reported.
 Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand command,
                              LinksReport report, BlockingClient& client) {
   const MonoTime began = client.now();
@@ -56,9 +56,9 @@ Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand comma
   command.changes = {};
   while (!report.waits_for.empty()) {
     if (invocation.timeout && client.now() - began > *invocation.timeout)
-      return Error{ErrorCode::REQUEST_TIMED_OUT, "The command is not complete after " +
-                                                     duration_text(*invocation.timeout) + ". " +
-                                                     report.waits_for + " Run it again to go on."};
+      return Error{ErrorCode::REQUEST_TIMED_OUT,
+                   "The command is not complete after " + duration_text(*invocation.timeout) +
+                       ". " + report.waits_for + " Run the command again when that is resolved."};
     if (client.now() >= next_line && report.waits_for != shown) {
       shown = report.waits_for;
       next_line = client.now() + kLineInterval;
@@ -69,6 +69,7 @@ Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand comma
     client.pause(kRepeatInterval);
     Result<LinksReport> next = command_link(client, command);
     if (!next) return next;
+    if (!report.steps.empty()) next->steps = report.steps;
     report = *std::move(next);
   }
   return report;
@@ -85,12 +86,16 @@ Status run_command(const LinkInvocation& invocation, const LinkCommand& command,
   // A deletion reports only the mirrors that it has failed over itself.
   if (command.action == links::LinkAction::remove) last->selected_topics = first->selected_topics;
   if (invocation.prints_json) {
-    last->steps = first->steps;
     std::cout << json_of(*last) << "\n";
   }
   std::ostream& notes = invocation.prints_json ? std::cerr : std::cout;
   for (const std::string& warning : last->warnings)
     if (std::ranges::count(first->warnings, warning) == 0) warn(warning);
+  if (invocation.waits && command.action == links::LinkAction::create && !last->links.empty() &&
+      last->links.front().mirrors.empty())
+    return invalid_request("Link " + command.name +
+                           " is stored, but mirrors no topic yet. If that is a mistake, use "
+                           "`quokka link alter` or `delete`.");
   if (!command.is_executed)
     notes << "\nNothing has been changed. To make this change, add --execute.\n";
   else if (!invocation.waits)

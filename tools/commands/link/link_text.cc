@@ -77,13 +77,19 @@ std::string status_of(const LinkReport& link, bool lists_partitions) {
                                       link.name, name(link.state), link.source_cluster_id,
                                       link.options.source_servers, link.security));
   if (link.state <= links::LinkState::paused) {
+    const bool is_stale = std::ranges::any_of(link.mirrors, [](const MirrorReport& each) {
+      return each.state == "paused" || each.state == "stalled" || each.state == "stopped";
+    });
     text += line("It mirrors " + options_text(link.options) + ".");
-    text += fmt::format("Lag: {} records, {} seconds.\n", count_text(link.lag_records),
-                        seconds_text(link.lag_ms));
+    text += fmt::format("Lag: {}{} records, {} seconds.\n",
+                        is_stale && link.lag_records >= 0 ? "at least " : "",
+                        count_text(link.lag_records), seconds_text(link.lag_ms));
   }
   std::vector<std::string> ages;
   for (const links::SyncReport& sync : link.syncs)
-    ages.push_back(sync.name + " " + duration_text(Duration::millis(sync.age_ms)) + " ago");
+    ages.push_back(
+        sync.name + " " +
+        (sync.has_succeeded ? duration_text(Duration::millis(sync.age_ms)) + " ago" : "unknown"));
   if (!ages.empty()) text += "Last copied: " + joined(ages, ", ") + ".\n";
   if (!link.mirrors.empty())
     text += "\n" + (lists_partitions ? partitions_text(link) : mirrors_text(link));
@@ -126,6 +132,18 @@ std::string promotion_text(const LinkReport& link, const std::set<std::string>& 
   return text + "\n";
 }
 
+std::string earlier_promotion_text(const links::LinksReport& report,
+                                   const std::set<std::string>& topics) {
+  int64_t at_ms = 0;
+  for (const LinkReport& link : report.links)
+    for (const MirrorReport& mirror : link.mirrors)
+      if (mirror.promotion && topics.contains(mirror.topic))
+        at_ms = std::max(at_ms, mirror.promotion->at_ms);
+  return "Nothing has been changed, because the topics were already promoted" +
+         (at_ms > 0 ? " at " + time_text(WallTime{at_ms}) : "") +
+         ". If the link has been reversed since, --bootstrap-server must name the other cluster.\n";
+}
+
 }  // namespace
 }  // namespace link_text
 
@@ -160,6 +178,7 @@ std::string link_result_text(const links::LinkCommand& command, const links::Lin
   switch (command.action) {
     case LinkAction::promote:
     case LinkAction::failover:
+      if (report.steps.empty()) return ends + link_text::earlier_promotion_text(report, topics);
       return ends + "The topics take writes. Restart the clients with this cluster's address.\n";
     case LinkAction::remove:
       return ends + "Link " + command.name + " is deleted. Its topics stay, and take writes.\n";
