@@ -221,8 +221,12 @@ void LinkFetcher::seal(const std::vector<SealOrder>& orders) {
         order->second->leader_epochs[index] != partition->log.epoch().value)
       continue;
     partition->is_sealing = true;
+    const WallTime promoted_at{link_->mirrors.at(name.topic).promotion.at_ms};
     partition->on_disk(
-        scope_, [log = partition->log, now = scope_.loop().wall_now()] { return log.seal(now); },
+        scope_,
+        [log = partition->log, promoted_at, now = scope_.loop().wall_now()] {
+          return log.seal(promoted_at, now);
+        },
         [this, sealed = partition](Result<Seal> result) {
           sealed->is_sealing = false;
           if (result)

@@ -6,6 +6,7 @@
 #include "broker/replica/partition_tier.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/log.h"
+#include "protocol/records/control_record.h"
 #include "protocol/records/producer_boundary.h"
 
 namespace quokka::links {
@@ -25,6 +26,46 @@ Status fill(Log& log, Offset end, LeaderEpoch epoch, WallTime now) {
     batches.insert(batches.end(), reset.batches.begin(), reset.batches.end());
   }
   return batches.empty() ? Status() : append_to(log, batches, now);
+}
+
+// Finds the first batch that ends above `offset`.
+Result<LogRead> find_batch(const Partition& replica, Offset offset, bool lists_aborted) {
+  const PartitionLog& shared = *replica.log();
+  const Result<ReadPlan> plan = [&] {
+    const StateLock lock(*shared.mutex);
+    return shared.log->reader().plan_read({.offset = offset,
+                                           .end = shared.log->log_end(),
+                                           .bytes_max = 1,
+                                           .min_one_message = true,
+                                           .aborted_transactions = lists_aborted});
+  }();
+  return plan ? plan->run() : plan.error();
+}
+
+// Adds the batch before the seal to it, if an earlier leader wrote that batch for the same
+// promotion. Only the report depends on this, so a read error does not fail the promotion.
+bool extend_backwards(Seal& seal, const Partition& replica, WallTime promoted_at) {
+  constexpr int64_t kControlBatchBytesMax = 256;
+  const Offset offset(seal.at.value - 1);
+  const Result<LogRead> read = find_batch(replica, offset, true);
+  if (!read || read->base_offset != offset || read->slice.length > kControlBatchBytesMax)
+    return false;
+  std::vector<uint8_t> bytes(static_cast<size_t>(read->slice.length));
+  if (bytes.empty() || !read_slice(read->slice, bytes)) return false;
+  const std::optional<BatchView> batch = BatchCursor(bytes).next();
+  if (!batch || !batch->is_v2() || !batch->is_control() ||
+      batch->max_timestamp_ms() != promoted_at.ms)
+    return false;
+  if (!is_producer_reset(*batch)) {
+    const auto aborted = std::ranges::find_if(read->aborted, [&](const AbortedTransaction& each) {
+      return each.producer_id == batch->producer_id() && each.first_offset < offset;
+    });
+    if (aborted == read->aborted.end()) return false;
+    seal.aborted.push_back(
+        {replica.name().partition.value, aborted->producer_id.value, aborted->first_offset.value});
+  }
+  seal.at = offset;
+  return true;
 }
 
 }  // namespace
@@ -65,8 +106,9 @@ Status MirrorLog::append(Offset from, Bytes batches, WallTime now) const {
   });
 }
 
-Result<Seal> MirrorLog::seal(WallTime now) const {
+Result<Seal> MirrorLog::seal(WallTime promoted_at, WallTime now) const {
   Seal seal;
+  bool may_have_begun = false;
   const TopicPartition& name = replica_->name();
   const Status status = replica_->append_mirrored(epoch_, [&](Log& log) {
     std::vector<UnendedTransaction> open;
@@ -78,11 +120,16 @@ Result<Seal> MirrorLog::seal(WallTime now) const {
           {name.partition.value, each.producer_id.value, each.open_transaction_start.value});
     }
     seal.at = log.log_end();
-    const ProducerBoundary boundary = build_producer_boundary(open, seal.at, epoch_, now.ms);
+    const int64_t newest_ms = log.local().active().largest_timestamp();
+    may_have_begun = newest_ms < 0 || newest_ms >= promoted_at.ms;
+    const ProducerBoundary boundary =
+        build_producer_boundary(open, seal.at, epoch_, promoted_at.ms);
     seal.end = boundary.end;
     return append_to(log, boundary.batches, now);
   });
   if (!status) return status.error();
+  while (may_have_begun) may_have_begun = extend_backwards(seal, *replica_, promoted_at);
+  std::ranges::sort(seal.aborted, {}, &ForcedAbort::first_offset);
   for (const ForcedAbort& each : seal.aborted)
     log_warn(
         "Aborted the transaction of producer {} that began at offset {} of {}: the mirror is "
@@ -92,13 +139,7 @@ Result<Seal> MirrorLog::seal(WallTime now) const {
 }
 
 Result<std::optional<BatchPrint>> MirrorLog::print_at(Offset offset) const {
-  const PartitionLog& shared = *replica_->log();
-  const Result<ReadPlan> plan = [&] {
-    const StateLock lock(*shared.mutex);
-    return shared.log->reader().plan_read(
-        {.offset = offset, .end = shared.log->log_end(), .bytes_max = 1, .min_one_message = true});
-  }();
-  const Result<LogRead> read = plan ? plan->run() : plan.error();
+  const Result<LogRead> read = find_batch(*replica_, offset, false);
   if (!read) return read.error();
   std::array<uint8_t, kBatchHeaderBytes> header{};
   if (read->slice.length < std::ssize(header)) return std::optional<BatchPrint>();

@@ -46,7 +46,9 @@ class MirrorLog {
   Status append(Offset from, Bytes batches, WallTime now) const;
   // Aborts the open transactions and forgets all producers. Both clusters count producer ids from
   // zero, so a new producer's batches could otherwise pass for duplicates.
-  Result<Seal> seal(WallTime now) const;
+  // The boundary has the timestamp `promoted_at`. A later leader recognizes it by that, and reports
+  // the same end of the mirrored records and the same aborted transactions.
+  Result<Seal> seal(WallTime promoted_at, WallTime now) const;
 
   // --- These run on the pool.
   // Returns the first batch that ends above `offset`.

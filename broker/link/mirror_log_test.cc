@@ -6,6 +6,7 @@
 #include "broker/link/fetch_budget.h"
 #include "broker/link/promotion_marks.h"
 #include "broker/replica/testing/partition_for_test.h"
+#include "protocol/records/producer_boundary.h"
 
 namespace quokka::links::mirror_log_test {
 namespace {
@@ -66,7 +67,7 @@ TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
   open.transactional = true;
   open.base_offset = Offset(1);
   ASSERT_TRUE(log.append(Offset(1), batch_of(open), now_).ok());
-  const Result<Seal> seal = log.seal(now_);
+  const Result<Seal> seal = log.seal(now_, now_);
   ASSERT_TRUE(seal.ok());
   EXPECT_EQ(seal->at, Offset(2));
   EXPECT_EQ(seal->aborted, (std::vector<ForcedAbort>{{testing::kPartition.partition.value, 6, 1}}));
@@ -79,6 +80,36 @@ TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
   ASSERT_TRUE(produced.ok());
   EXPECT_FALSE(produced->result.duplicate);
   EXPECT_EQ(produced->result.base_offset, seal->end);
+}
+
+TEST_F(MirrorLogTest, ALaterLeaderReportsTheBoundaryThatAnEarlierOneBegan) {
+  const MirrorLog log = lead(1);
+  for (const int64_t id : {0, 1, 2}) {
+    testing::BatchSpec open{.producer_id = ProducerId(id), .producer_epoch = ProducerEpoch(0)};
+    open.base_sequence = 0;
+    open.leader_epoch = LeaderEpoch(1);
+    open.transactional = true;
+    open.base_offset = Offset(id);
+    ASSERT_TRUE(log.append(Offset(id), batch_of(open), now_).ok());
+  }
+  const auto append_abort = [&](int64_t id, int64_t timestamp_ms) {
+    const ProducerBoundary boundary =
+        build_producer_boundary({{ProducerId(id), ProducerEpoch(0), Offset(id)}}, facts().log_end,
+                                LeaderEpoch(1), timestamp_ms);
+    const size_t marker_bytes = BatchCursor(boundary.batches).next().value().size();
+    return log.append(facts().log_end, Bytes(boundary.batches).first(marker_bytes), now_);
+  };
+  // The source has aborted one transaction, and one marker of the first boundary was replicated.
+  ASSERT_TRUE(append_abort(0, now_.ms - 1).ok());
+  ASSERT_TRUE(append_abort(1, now_.ms).ok());
+  const int32_t index = testing::kPartition.partition.value;
+  for (const int32_t epoch : {2, 3}) {
+    replicas_.restart(false);
+    const Result<Seal> seal = lead(epoch).seal(now_, WallTime{now_.ms + epoch});
+    ASSERT_TRUE(seal.ok());
+    EXPECT_EQ(seal->at, Offset(4));
+    EXPECT_EQ(seal->aborted, (std::vector<ForcedAbort>{{index, 1, 1}, {index, 2, 2}}));
+  }
 }
 
 TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
@@ -95,7 +126,7 @@ TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
 TEST_F(MirrorLogTest, AQueuedTruncationSparesAPromotedLog) {
   const MirrorLog log = lead(1);
   ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
-  ASSERT_TRUE(log.seal(now_).ok());
+  ASSERT_TRUE(log.seal(now_, now_).ok());
   EXPECT_FALSE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
   EXPECT_EQ(facts().log_end, Offset(6));
   EXPECT_TRUE(replicas_.produce().ok());

@@ -149,6 +149,12 @@ void LinkObserver::on_mirror_stored(Side& side, const TopicPartition& partition,
   CommittedLog& log = side.logs.at(partition);
   if (mirror.state == MirrorState::mirroring && !mirror.stopped_partitions.empty())
     violated(side, partition, "FalseStop: " + mirror.stop_reason);
+  const auto index = static_cast<size_t>(partition.partition.value);
+  if (mirror.state == MirrorState::promoted && index < mirror.fork_offsets.size() &&
+      mirror.fork_offsets[index] != log.fork.value)
+    violated(side, partition,
+             fmt::format("ReportedEnd: the mirrored records end at offset {}, and not at {}",
+                         log.fork.value, mirror.fork_offsets[index]));
   const bool is_new = std::exchange(log.mirror, mirror.id) != mirror.id;
   log.stored = is_new ? mirror.state : std::max(log.stored, mirror.state);
   if (is_new && mirror.state == MirrorState::reversing) {

@@ -19,6 +19,7 @@ namespace quokka::simulation {
 //   - a committed batch never changes, unless `reverse` sets it aside;
 //   - a mirror commits only the source's batches, and then a producer boundary;
 //   - a batch of a client follows a boundary and the stored promotion, and no boundary follows it;
+//   - a promotion reports the offset at which its first boundary begins;
 //   - no mirror is stored as stopped, because no source loses records here.
 class LinkObserver {
  public:
