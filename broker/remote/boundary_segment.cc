@@ -9,16 +9,42 @@
 #include "protocol/base/log.h"
 
 namespace quokka {
+namespace {
+
+Result<RemoteLogTail> tail_at_end(TierContext& context, const std::string& folder,
+                                  const Manifest& manifest) {
+  Result<RemoteLogTail> tail = read_log_tail(context.store, folder, manifest, manifest.end);
+  if (is_damage(tail.code())) {
+    return Error{tail.code(), "the open transactions are unknown, because " + tail.error().message +
+                                  ". Run `quokka remote repair --deep` for the topic"};
+  }
+  return tail;
+}
+
+}  // namespace
+
+Result<std::vector<ProducerEntry>> producers_to_abort(TierContext& context,
+                                                      const std::string& folder,
+                                                      const Manifest& manifest) {
+  const Result<RemoteLogTail> tail = tail_at_end(context, folder, manifest);
+  if (!tail) return tail.error();
+  std::vector<ProducerEntry> producers;
+  for (const UnendedTransaction& each : tail->open) {
+    if (!each.is_aborted) continue;
+    ProducerEntry& entry = producers.emplace_back();
+    entry.producer_id = each.producer_id;
+    entry.producer_epoch = each.producer_epoch;
+    entry.timestamp = tail->timestamp;
+    entry.open_transaction_start = each.first_offset;
+  }
+  return producers;
+}
 
 Result<std::optional<RemoteSegment>> upload_boundary_segment(TierContext& context,
                                                              const std::string& folder,
                                                              const Manifest& manifest,
                                                              LeaderEpoch epoch) {
-  const Result<RemoteLogTail> tail = read_log_tail(context.store, folder, manifest, manifest.end);
-  if (is_damage(tail.code())) {
-    return Error{tail.code(), "the open transactions are unknown, because " + tail.error().message +
-                                  ". Run `quokka remote repair --deep` for the topic"};
-  }
+  const Result<RemoteLogTail> tail = tail_at_end(context, folder, manifest);
   if (!tail) return tail.error();
   if (!tail->may_have_producers) return std::optional<RemoteSegment>();
 

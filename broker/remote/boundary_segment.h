@@ -3,7 +3,9 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "broker/producer/producer_states.h"
 #include "broker/remote/tier_context.h"
 #include "coord/remote/manifest.h"
 
@@ -15,5 +17,12 @@ Result<std::optional<RemoteSegment>> upload_boundary_segment(TierContext& contex
                                                              const std::string& folder,
                                                              const Manifest& manifest,
                                                              LeaderEpoch epoch);
+
+// A mirror must not get a boundary, because the next offsets belong to its source. It continues
+// with these producers instead, whose transactions are open at manifest.end and were aborted later.
+// The source's markers or a promotion end them. It blocks.
+Result<std::vector<ProducerEntry>> producers_to_abort(TierContext& context,
+                                                      const std::string& folder,
+                                                      const Manifest& manifest);
 
 }  // namespace quokka

@@ -135,19 +135,28 @@ Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
   if (!continues) return continues.error();
   if (!*continues) return {std::nullopt};
 
+  Result<std::vector<ProducerEntry>> producers = std::vector<ProducerEntry>();
+  if (file_.partition().state().is_mirror)
+    producers = producers_to_abort(file_.context(), file_.folder(), next);
+  else if (status = commit_boundary(next); !status)
+    return status.error();
+  if (!producers) return producers.error();
+  log_info("Restoring {} from remote storage: its local log ends at offset {}, and continues at {}",
+           file_.partition().name(), facts.log_end, next.end);
+  RemotePrefix prefix = prefix_of(next, facts);
+  prefix.producers = *std::move(producers);
+  return {std::move(prefix)};
+}
+
+Status ManifestClaim::commit_boundary(Manifest& next) {
   const auto boundary =
       upload_boundary_segment(file_.context(), file_.folder(), next, file_.epoch());
   if (!boundary) return boundary.error();
-  if (*boundary) {
-    const RemoteEpoch own{file_.epoch(), next.end};
-    status = manifest_edits::append(next, **boundary, {&own, 1});
-    if (status) status = file_.context().identity.check_writable();
-    if (status) status = file_.commit(next);
-    if (!status) return status.error();
-  }
-  log_info("Restoring {} from remote storage: its local log ends at offset {}, and continues at {}",
-           file_.partition().name(), facts.log_end, next.end);
-  return {prefix_of(next, facts)};
+  if (!*boundary) return {};
+  const RemoteEpoch own{file_.epoch(), next.end};
+  Status status = manifest_edits::append(next, **boundary, {&own, 1});
+  if (status) status = file_.context().identity.check_writable();
+  return status ? file_.commit(next) : status;
 }
 
 Result<bool> ManifestClaim::includes_log(const Manifest& next, const TierFacts& facts) {

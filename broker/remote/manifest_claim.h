@@ -29,6 +29,8 @@ class ManifestClaim {
   // Does what `quokka remote repair` does, unless an operator must accept a loss.
   Status repair();
   Result<StoredUploads> load();
+  // Appends a producer boundary to the remote log, unless it has no producer ids.
+  Status commit_boundary(Manifest& next);
   // Returns false if the log has records that the remote log does not have.
   Result<bool> includes_log(const Manifest& next, const TierFacts& facts);
   Status reconcile_with_last_gap(Manifest& next, const TierFacts& facts);

@@ -26,6 +26,12 @@ class MirroredTopics {
     links_ = std::move(links);
   }
 
+  bool contains(const TopicId& id) const EXCLUDES(mutex_) {
+    if (is_empty_) return false;
+    const MutexLock lock(mutex_);
+    return links_.contains(id);
+  }
+
   // Fails with kTopicIsMirror and a message for the client.
   Status check_writable(const std::string& topic, const TopicId& id) const EXCLUDES(mutex_) {
     if (is_empty_) return {};

@@ -694,6 +694,7 @@ Partition::State Partition::state() const {
   const Log& log = *log_->log;
   State state;
   state.is_leader = leading_.has_value();
+  state.is_mirror = surroundings_.mirrors.contains(topic_id_);
   state.leader = leader_id_;
   state.leader_epoch = std::max(leader_epoch_, successor_epoch_);
   if (leading_) {

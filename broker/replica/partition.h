@@ -267,6 +267,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     LeaderEpoch newest_epoch;  // that was given to this replica, or is in its log's checkpoint
     LeaderEpoch last_epoch;    // of the last record
     int64_t bytes = 0;
+    bool is_mirror = false;  // A link brings its offsets, producers and transaction markers.
   };
   State state() const EXCLUDES(*log_->mutex);
 

@@ -350,12 +350,49 @@ bool has_file_with(const std::string& directory, const std::string& text) {
   return shell(fmt::format("grep -r -q -F {} {}", text, directory)).status == 0;
 }
 
+BrokerKeys tiering_keys(const std::string& store) {
+  std::filesystem::create_directory(store);
+  return {{"remote.log.storage.system.enable", "true"},
+          {"quokka.remote.storage.url", "file://" + store},
+          {"remote.log.manager.task.interval.ms", "100"}};
+}
+
+TEST_F(MirroringTest, ATieredMirrorThatLosesItsLocalLogSkipsNoOffset) {
+  Site tiered(1, tiering_keys(east->servers().directory() + "/resumed-store"));
+  east->create_topic("resumed", 1, {{"segment.bytes", "1024"}});
+  RawTransactions transaction(east->bootstrap(), "resumed", "resumed");
+  transaction.init();
+  transaction.add_partition();
+  // The second batch begins the active segment, so the remote log ends inside the transaction.
+  ASSERT_EQ(transaction.produce(std::string(800, 'x'), 0), ErrorCode::NONE);
+  write(*east, "resumed", {.value = std::string(200, 'v')});
+  ASSERT_EQ(transaction.end(false), ErrorCode::NONE);
+  ASSERT_TRUE(reaches(*east, "resumed", {0, 3}));
+  tiered.link_from(*east, "resumed");
+  ASSERT_TRUE(reaches(tiered, "resumed", {0, 3}));
+  tiered.run(
+      "kafka-configs --alter --topic resumed "
+      "--add-config remote.storage.enable=true,local.retention.bytes=1");
+  ASSERT_TRUE(
+      eventually_slowly(kWaitMs, [&] { return batches_of(tiered, 1, "resumed").size() == 2; }));
+
+  tiered.run("link pause --name resumed --execute --wait");
+  ASSERT_EQ(tiered.servers().stop_broker(1), 0);
+  std::filesystem::remove_all(tiered.servers().data_directory(1) + "/resumed-0");
+  tiered.start_broker(1);
+  ASSERT_EQ(bounds_of(tiered, "resumed"), Bounds(0, 1));
+  EXPECT_THAT(tiered.run("kafka-transactions describe-producers --topic resumed --partition 0"),
+              testing::ContainsRegex("[[:space:]]0[[:space:]]*$"))
+      << "The transaction at offset 0 must still be open.";
+  tiered.run("link resume --name resumed --execute --wait --timeout 60");
+  ASSERT_TRUE(reaches(tiered, "resumed", {0, 3}));
+  EXPECT_THAT(consume(tiered, "resumed", "read_committed"),
+              ElementsAre("1:" + std::string(200, 'v')));
+}
+
 TEST_F(MirroringTest, ATieredMirrorServesOldRecordsAndFollowsTheLogStart) {
   const std::string store = east->servers().directory() + "/store";
-  std::filesystem::create_directory(store);
-  Site tiered(1, {{"remote.log.storage.system.enable", "true"},
-                  {"quokka.remote.storage.url", "file://" + store},
-                  {"remote.log.manager.task.interval.ms", "100"}});
+  Site tiered(1, tiering_keys(store));
   east->create_topic("tiered");
   tiered.link_from(*east, "tiered");
   tiered.run(
