@@ -97,7 +97,7 @@ Offset MirrorLog::raise_start(Offset offset) const {
 }
 
 Status MirrorLog::append(Offset from, Bytes batches, WallTime now) const {
-  return replica_->append_mirrored(epoch_, [&](Log& log) -> Status {
+  return replica_->append_mirrored(epoch_, Partition::Mirrored::records, [&](Log& log) -> Status {
     if (log.log_end() > from) return role_has_changed(replica_->name());
     const std::optional<BatchView> first = BatchCursor(batches).next();
     const Status filled =
@@ -110,7 +110,7 @@ Result<Seal> MirrorLog::seal(WallTime promoted_at, WallTime now) const {
   Seal seal;
   bool may_have_begun = false;
   const TopicPartition& name = replica_->name();
-  const Status status = replica_->append_mirrored(epoch_, [&](Log& log) {
+  const auto append_boundary = [&](Log& log) {
     std::vector<UnendedTransaction> open;
     for (const ProducerEntry& each : log.producers().entries()) {
       if (each.open_transaction_start.value < 0) continue;
@@ -126,7 +126,9 @@ Result<Seal> MirrorLog::seal(WallTime promoted_at, WallTime now) const {
         build_producer_boundary(open, seal.at, epoch_, promoted_at.ms);
     seal.end = boundary.end;
     return append_to(log, boundary.batches, now);
-  });
+  };
+  const Status status =
+      replica_->append_mirrored(epoch_, Partition::Mirrored::control_batches, append_boundary);
   if (!status) return status.error();
   while (may_have_begun) may_have_begun = extend_backwards(seal, *replica_, promoted_at);
   std::ranges::sort(seal.aborted, {}, &ForcedAbort::first_offset);

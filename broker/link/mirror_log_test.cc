@@ -112,6 +112,24 @@ TEST_F(MirrorLogTest, ALaterLeaderReportsTheBoundaryThatAnEarlierOneBegan) {
   }
 }
 
+TEST_F(MirrorLogTest, AFullDiskStopsTheCopyButNotThePromotion) {
+  const MirrorLog log = lead(1);
+  replicas_.disk.set_room("/data", 2'000'000);
+  replicas_.directories->set_reserve(400'000);
+  testing::BatchSpec spec{.value_bytes = 10'000};
+  spec.leader_epoch = LeaderEpoch(1);
+  replicas_.loop.advance(Duration::seconds(1));
+  replicas_.run();
+  Status appended;
+  while (appended) {
+    spec.base_offset = facts().log_end;
+    appended = log.append(spec.base_offset, batch_of(spec), now_);
+  }
+  EXPECT_EQ(appended.code(), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_GT(replicas_.disk.space("/data")->free_bytes, 200'000);
+  EXPECT_TRUE(log.seal(now_, now_).ok());
+}
+
 TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
   const MirrorLog log = lead(1);
   ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());

@@ -369,14 +369,14 @@ void Partition::append_together(std::span<Append* const> appends) {
   perform(std::move(after));
 }
 
-Status Partition::append_mirrored(LeaderEpoch epoch, const std::function<Status(Log&)>& append) {
+Status Partition::append_mirrored(LeaderEpoch epoch, Mirrored kind, const std::function<Status(Log&)>& append) {
   Afterwards after;
   Status status;
   {
     const auto pending = log_->begin_append();
     MutexLock lock(*log_->mutex);
     status = leader_epoch_ == epoch ? check_appendable(false) : not_leader(name_);
-    if (status) status = check_space();
+    if (status && kind == Mirrored::records) status = check_space();
     if (!status) return status;
     status = append(*log_->log);
     if (leading_) on_log_grown(after);

@@ -131,8 +131,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Offset log_start;
   };
   // Stage one: may this broker append? NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS (acks=all), KAFKA_STORAGE_ERROR, kTopicIsMirror.
-  // `batch`: an idempotent client's,
-  // which is refused too if one before it was. `is_backlogged`: see AppendQueue. `rejected_early`: see EarlyBatches.
+  // `batch`: an idempotent client's, which is refused too if one before it was. `is_backlogged`: see AppendQueue.
+  // `rejected_early`: see EarlyBatches.
   Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {}, bool is_backlogged = false,
                                      const std::optional<ProducerBatch>& rejected_early = {}) EXCLUDES(*log_->mutex);
   // Stage two, after the batch was validated outside the lock. `on_done` is kept, and called exactly once, if the result says `waits`; at some time
@@ -164,9 +164,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Appends the batches in this order, with as few writes as possible, and sets `result` of each. It blocks while the disk does, so a task of
   // an event loop uses AppendQueue instead.
   void append_together(std::span<Append* const> appends) EXCLUDES(*log_->mutex);
-  // For a link, which brings batches that have their offsets. Runs `append` under the lock if this broker leads in `epoch` and has disk space, and
-  // then replicates what it has added to the log. It blocks like append_together.
-  Status append_mirrored(LeaderEpoch epoch, const std::function<Status(Log&)>& append) EXCLUDES(*log_->mutex);
+  // For a link, which brings batches that have their offsets. Runs `append` under the lock if this broker leads in `epoch`, and then replicates
+  // what it has added to the log. Only control batches may use the disk's reserve. It blocks like append_together.
+  enum class Mirrored { records, control_batches };
+  Status append_mirrored(LeaderEpoch epoch, Mirrored kind, const std::function<Status(Log&)>& append) EXCLUDES(*log_->mutex);
   // Before the coordinator of a transactional batch is asked whether this partition takes part; nullopt: it need not be, the transaction is open here.
   // NOT_LEADER_OR_FOLLOWER.
   Result<std::optional<TransactionGuard>> begin_verification(const ProducerBatch& batch) EXCLUDES(*log_->mutex);
