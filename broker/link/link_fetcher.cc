@@ -143,9 +143,11 @@ FetchLane& LinkFetcher::lane_for(const MirroredPartition& partition, const HostP
 
 // Only a source that has just proved to have the mirror's records may delete some.
 void LinkFetcher::follow_start(MirroredPartition& partition) const {
-  if (partition.source_start > partition.followed_start && partition.is_wanted &&
-      partition.cursor.step() == MirrorCursor::Step::copy && link_->options.follows_deletions)
-    partition.followed_start = partition.log.raise_start(partition.source_start);
+  const Offset start =
+      link_->options.follows_deletions ? partition.source_start : partition.first_offset;
+  if (start > partition.followed_start && partition.is_wanted &&
+      partition.cursor.step() == MirrorCursor::Step::copy)
+    partition.followed_start = partition.log.raise_start(start);
 }
 
 void LinkFetcher::ask_metadata() {

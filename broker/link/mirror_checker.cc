@@ -89,6 +89,7 @@ void MirrorChecker::ask_bounds(Items items) {
         const MirrorFacts facts = facts_of(*partition.log.replica());
         const bool is_outdated = partition.is_outdated(*facts.config, now);
         partition.log_end = facts.log_end;
+        if (facts.log_end == Offset(0)) partition.first_offset = *start;
         partition.on_source_offsets(*start, *end, now);
         partition.cursor.on_bounds({facts.local_start, facts.log_end, facts.config->cleanup_compact,
                                     facts.has_open_transactions, is_outdated},

@@ -19,10 +19,11 @@ Status append_to(Log& log, Bytes batches, WallTime now) {
 
 // Followers can only copy batches, so control batches take the last offsets before `end`. There are
 // two, because recovery may take a gap before a log's last batch for a flipped bit in its offset.
+// They have no timestamp, so that no search by time finds them.
 Status fill(Log& log, Offset end, LeaderEpoch epoch, WallTime now) {
   std::vector<uint8_t> batches;
   for (Offset at = std::max(log.log_end(), end + -2); at < end; at = at.next()) {
-    const ProducerBoundary reset = build_producer_boundary({}, at, epoch, now.ms);
+    const ProducerBoundary reset = build_producer_boundary({}, at, epoch, kNoTimestamp);
     batches.insert(batches.end(), reset.batches.begin(), reset.batches.end());
   }
   return batches.empty() ? Status() : append_to(log, batches, now);

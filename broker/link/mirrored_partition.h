@@ -72,6 +72,7 @@ struct MirroredPartition {
   std::optional<Route> route;
   MonoTime retry_at;
   Offset log_end, source_start, followed_start;
+  Offset first_offset;  // the source's log start offset when this log was last empty, or -1
   int32_t probe_misses = 0;
   std::string stored_stop;  // the reason, if ZooKeeper lists the partition as stopped
   bool is_sealing = false;

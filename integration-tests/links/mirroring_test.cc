@@ -157,6 +157,16 @@ TEST_F(MirroringTest, L4ANewMirrorStartsAtTheLogStartOfItsSource) {
   EXPECT_TRUE(reaches(*west, "start", {10, 11}, 1));
 }
 
+TEST_F(MirroringTest, ANewMirrorListsTheOffsetsOfItsSourceWithoutFollowingDeletions) {
+  east->create_topic("listed");
+  write_numbered(*east, "listed", "v", 10);
+  east->admin().delete_records("listed", 0, 9);
+  west->link_from(*east, "listed", "--follow-deletions false");
+  EXPECT_TRUE(reaches(*west, "listed", {9, 10}));
+  for (const std::string time : {"1", "max-timestamp"})
+    EXPECT_EQ(west->run("kafka-get-offsets --topic listed --time " + time), "listed:0:9\n");
+}
+
 TEST_F(MirroringTest, L8OffsetsAreClampedToTheEndOfTheMirror) {
   east->create_topic("clamp", 2);
   write_numbered(*east, "clamp", "v", 5);
