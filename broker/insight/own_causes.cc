@@ -179,7 +179,8 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
 // on all replicas, so only the leader reports them.
 void OwnCauses::look_at_log(const Partition& partition, bool is_asked, OfPartitions& found) const {
   const WallTime now = context_.loop().wall_now();
-  const bool leads = partition.state().leader == self_;
+  const Partition::State state = partition.state();
+  const bool leads = state.leader == self_;
   const auto add = [&found](std::optional<Problem> problem) {
     if (problem) found.problems.push_back(*std::move(problem));
   };
@@ -190,7 +191,8 @@ void OwnCauses::look_at_log(const Partition& partition, bool is_asked, OfPartiti
           partition.log(), Duration::millis(context_.config().log_retention_check_interval_ms), now,
           is_asked))
     add(quokka::explain(*facts, now, is_asked));
-  if (found.transactions.size() >= kTransactionsMax) return;
+  // The coordinators of a mirror's transactions are in another cluster.
+  if (state.is_mirror || found.transactions.size() >= kTransactionsMax) return;
   const std::optional<OpenTransaction> open = oldest_transaction(partition.log());
   if (open && (is_asked || now.ms - open->last_written.ms > kTransactionLong.to_millis()))
     found.transactions.push_back(*open);

@@ -132,6 +132,21 @@ TEST_F(MirroringTest, AnAbortedLocalTransactionAddsNoMarker) {
   EXPECT_TRUE(becomes_identical(*east, *west, "marker"));
 }
 
+TEST_F(MirroringTest, AnOpenTransactionOfTheSourceDoesNotHangAndCannotBeAborted) {
+  mirror_new_topic("foreign", 1);
+  RawTransactions transaction(east->bootstrap(), "foreign", "foreign");
+  transaction.init(600'000);
+  transaction.add_partition();
+  ASSERT_EQ(transaction.produce("open", 0), ErrorCode::NONE);
+  ASSERT_TRUE(reaches(*west, "foreign", {0, 2}));
+  const std::string findings = west->tool("explain --topic foreign").output;
+  EXPECT_THAT(findings, HasSubstr("read-only mirror"));
+  EXPECT_THAT(findings, Not(HasSubstr("kafka-transactions.sh")));
+  EXPECT_THAT(
+      west->run_rejected("kafka-transactions abort --topic foreign --partition 0 --start-offset 1"),
+      HasSubstr("still open"));
+}
+
 TEST_F(MirroringTest, L3AnIdleMirrorFollowsTheLogStartUnlessItOptsOut) {
   mirror_new_topic("idle", 10);
   mirror_new_topic("archive", 10, "--follow-deletions false");

@@ -320,6 +320,17 @@ Status find_hanging(const Options& options, BlockingClient& client) {
   return {};
 }
 
+// The leader of a mirror acknowledges a marker without writing it.
+Status check_aborted(BlockingClient& client, const TopicPartition& partition, Offset start) {
+  const Result<Producers> producers = producers_of(client, {partition}, std::nullopt);
+  if (!producers) return producers.error();
+  if (std::ranges::count(producers->at(partition), start, &Producer::transaction_start) == 0)
+    return {};
+  return invalid_request("The transaction is still open on partition " + partition.str() +
+                         ". If the topic is a mirror, end the transaction in the source cluster, "
+                         "or run `quokka link failover`.");
+}
+
 Status abort(const Options& options, BlockingClient& client) {
   const TopicPartition partition = partition_in(options);
   Producer producer;
@@ -360,10 +371,12 @@ Status abort(const Options& options, BlockingClient& client) {
   request.markers = {&marker, 1};
   const auto answer = ask<WriteTxnMarkersResponse>(client, leader, request);
   if (!answer) return answer.error();
-  return outcome_of(answer->message.markers.front().topics.front().partitions.front().error_code,
-                    std::nullopt,
-                    "Failed to abort the transaction of producer " +
-                        std::to_string(producer.id.value) + " on partition " + partition.str());
+  Status written = outcome_of(
+      answer->message.markers.front().topics.front().partitions.front().error_code, std::nullopt,
+      "Failed to abort the transaction of producer " + std::to_string(producer.id.value) +
+          " on partition " + partition.str());
+  if (!written || !options.has("start-offset")) return written;
+  return check_aborted(client, partition, producer.transaction_start);
 }
 
 struct Command {
