@@ -265,8 +265,7 @@ void LinkSetup::plan_topics() {
   if (grown.mirrors.empty())
     report_.warnings.emplace_back(
         "No topic of the source matches yet. --topic is a regular expression for whole names, not "
-        "a list, and can be repeated. "
-        "The link's user sees only the topics that it may describe.");
+        "a list, and can be repeated. The link's user sees only the topics that it may describe.");
   if (const Result<std::string> fits = encode_link(grown, true); !fits) return next(fits.error());
   next(check_topic_acls(*found, cluster_));
 }

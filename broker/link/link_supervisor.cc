@@ -36,7 +36,8 @@ LinkSupervisor::LinkSupervisor(NodeContext& context, LinkStore& store, LinkPtr l
                            [this](const auto& topics, SyncTask::Done done) {
                              sync_for_the_last_time(topics, std::move(done));
                            },
-                           [this](const auto& topics) { return promotion_warnings(topics); }}) {
+                           [this](const auto& topics) { return promotion_warnings(topics); },
+                           [this] { return topics_.clashes(); }}) {
   // The brokers may know of promotions that a restored ZooKeeper lacks, so they are asked first.
   control_.poll({}, [this] { tick(); });
 }
@@ -102,17 +103,25 @@ std::vector<std::string> LinkSupervisor::promotion_warnings(
   std::vector<std::string> warnings = offsets_.warnings(topics);
   if (const std::string error = config_task_.report().error; !error.empty())
     warnings.push_back("Some topic configs were not copied. " + error);
-  if (!topics_.clashes().empty()) warnings.push_back(topics_.clashes().front());
+  add_clashes(warnings);
   return warnings;
+}
+
+void LinkSupervisor::add_clashes(std::vector<std::string>& warnings) const {
+  const std::vector<std::string>& clashes = topics_.clashes();
+  warnings.insert(warnings.end(), clashes.begin(),
+                  clashes.begin() + std::min<ptrdiff_t>(std::ssize(clashes), kListedClashesMax));
 }
 
 void LinkSupervisor::run(const LinkCommand& command, Reported done) {
   // Only a command that has removed the link, and with it this object, reports the link itself.
-  auto with_link =
-      [this, done = std::make_shared<Reported>(std::move(done))](Result<LinksReport> result) {
-        if (result && result->links.empty()) result->links.push_back(report(false));
-        (*done)(std::move(result));
-      };
+  auto with_link = [this, is_failover = command.action == LinkAction::failover,
+                    done =
+                        std::make_shared<Reported>(std::move(done))](Result<LinksReport> result) {
+    if (result && is_failover) add_clashes(result->warnings);
+    if (result && result->links.empty()) result->links.push_back(report(false));
+    (*done)(std::move(result));
+  };
   if (command.action == LinkAction::promote) return promoter_.run(command, std::move(with_link));
   const bool adds_topics =
       command.action == LinkAction::create || command.action == LinkAction::alter;
@@ -142,11 +151,7 @@ LinkReport LinkSupervisor::report(bool lists_partitions) const {
   const LinkPtr link = control_.link();
   LinkReport made = report_of(*link, &control_.progress(), lists_partitions);
   made.syncs = syncs();
-  const std::vector<std::string>& clashes = topics_.clashes();
-  if (link->state == LinkState::active)
-    made.warnings.insert(
-        made.warnings.end(), clashes.begin(),
-        clashes.begin() + std::min<ptrdiff_t>(std::ssize(clashes), kListedClashesMax));
+  if (link->state == LinkState::active) add_clashes(made.warnings);
   return made;
 }
 

@@ -36,6 +36,7 @@ class LinkSupervisor {
   void run_syncs();
   void sync_for_the_last_time(const std::vector<std::string>& topics, Function<void(Status)> done);
   std::vector<std::string> promotion_warnings(const std::vector<std::string>& topics) const;
+  void add_clashes(std::vector<std::string>& warnings) const;
 
   LinkControl control_;
   TopicSync topics_;

@@ -119,6 +119,9 @@ void Promoter::judge(const AttemptPtr& attempt) {
   const Result<std::string> missing =
       find_missing_records(*attempt->link, attempt->topics, attempt->source, control_.progress());
   if (!missing) return attempt->done(missing.error());
+  if (attempt->command.selected_topics.empty())
+    if (const Status complete = check_no_topic_is_missing(syncs_.clashes()); !complete)
+      return attempt->done(complete.error());
   report.warnings = syncs_.warnings(attempt->topics);
   report.steps = {
       "Check that the source is no longer written to, and that the mirrors have all its records.",

@@ -25,6 +25,8 @@ class Promoter {
     // Copies the configs, offsets and ACLs for the last time.
     std::function<void(const std::vector<std::string>& topics, Function<void(Status)>)> last;
     std::function<std::vector<std::string>(const std::vector<std::string>& topics)> warnings;
+    // Returns a sentence for each matching topic that has no mirror.
+    std::function<std::vector<std::string>()> clashes;
   };
 
   Promoter(LinkControl& control, Syncs syncs) : control_(control), syncs_(std::move(syncs)) {}

@@ -140,8 +140,7 @@ Problems problems_of(const LinkReport& link, const Question& question) {
           {"mirror", Severity::notice, "topic " + mirror.topic, std::nullopt,
            fmt::format(
                "The topic is a read-only mirror of {} in link {}. Its last known lag is {} "
-               "records, and it is "
-               "{} behind.",
+               "records, and it is {} behind.",
                mirror.source_topic, link.name,
                mirror.lag_records < 0 ? "an unknown number of" : std::to_string(mirror.lag_records),
                duration_text(Duration::millis(std::max<int64_t>(0, mirror.lag_ms)))),

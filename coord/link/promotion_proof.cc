@@ -39,6 +39,15 @@ Status check_source_is_quiet(const SourceEnds& now, const SourceOffsets& earlier
   return {};
 }
 
+Status check_no_topic_is_missing(const std::vector<std::string>& clashes) {
+  if (clashes.empty()) return {};
+  return invalid_request(fmt::format(
+      "{} Its records would be missing (topics with a clash: {}, which `quokka link status` "
+      "lists). Delete the local topic if you do not need it, leave the topic out with `quokka link "
+      "alter --exclude-topic`, or choose the mirrors to promote with --topic.",
+      clashes.front(), clashes.size()));
+}
+
 Result<std::string> find_missing_records(const Link& link, const std::vector<std::string>& topics,
                                          const SourceEnds& source, const LinkProgress& progress) {
   std::string obstacle;
@@ -88,8 +97,7 @@ Status check_nothing_followed(const Link& link, const std::vector<std::string>& 
             "The topics are writable, but the source has been written to since their promotion. "
             "This cluster lacks offsets {} to {} of its partition {}, and perhaps others. If the "
             "link was reversed, --bootstrap-server must name the other cluster. Otherwise stop "
-            "that "
-            "producer, and copy those records with a consumer.",
+            "that producer, and copy those records with a consumer.",
             fork, end->second.value - 1, partition.str()));
     }
   }

@@ -30,6 +30,9 @@ Result<std::vector<TopicPartition>> source_partitions(const Link& link,
 // Fails if the source has changed since `earlier`, or has an open transaction.
 Status check_source_is_quiet(const SourceEnds& now, const SourceOffsets& earlier);
 
+// Fails if a matching topic has no mirror. `clashes` are those of find_new_mirrors().
+Status check_no_topic_is_missing(const std::vector<std::string>& clashes);
+
 // Returns what the mirrors still lack, or "" if they have committed every record of the source.
 // Fails if waiting cannot help.
 Result<std::string> find_missing_records(const Link& link, const std::vector<std::string>& topics,

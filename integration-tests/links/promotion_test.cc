@@ -74,6 +74,20 @@ TEST(LinkPromotionTest, PromoteRefusesWhileTheSourceIsWrittenToOrUnreachable) {
   EXPECT_FALSE(try_write(west, "orders", {}));
 }
 
+TEST(LinkPromotionTest, PromoteRefusesWhileAMatchingTopicHasNoMirror) {
+  Site east, west;
+  east.create_topic("orders");
+  west.link_from(east, "orders");
+  for (const Site* site : {&west, &east}) site->create_topic("orders-new");
+  write(east, "orders-new");
+  const std::string promote = "link promote --name orders --execute --timeout 60";
+  EXPECT_THAT(west.run_rejected(promote), HasSubstr("Topic orders-new cannot be mirrored"));
+  EXPECT_THAT(west.run("link failover --name orders"), HasSubstr("Warning: Topic orders-new"));
+  west.run("link alter --name orders --exclude-topic orders-new --execute");
+  west.run(promote);
+  EXPECT_TRUE(try_write(west, "orders", {}));
+}
+
 TEST(LinkPromotionTest, FailoverWithoutASourceReportsEndsLagAndAbortedTransactions) {
   Site east, west;
   east.create_topic("orders");
