@@ -19,11 +19,12 @@ Status append_to(Log& log, Bytes batches, WallTime now) {
 
 // Followers can only copy batches, so control batches take the last offsets before `end`. There are
 // two, because recovery may take a gap before a log's last batch for a flipped bit in its offset.
-// They have no timestamp, so that no search by time finds them.
+// Their timestamp is 0. Searches by time thus skip them, and in a new log the first record rolls
+// the segment, so that segment.ms counts from that record.
 Status fill(Log& log, Offset end, LeaderEpoch epoch, WallTime now) {
   std::vector<uint8_t> batches;
   for (Offset at = std::max(log.log_end(), end + -2); at < end; at = at.next()) {
-    const ProducerBoundary reset = build_producer_boundary({}, at, epoch, kNoTimestamp);
+    const ProducerBoundary reset = build_producer_boundary({}, at, epoch, 0);
     batches.insert(batches.end(), reset.batches.begin(), reset.batches.end());
   }
   return batches.empty() ? Status() : append_to(log, batches, now);

@@ -56,6 +56,11 @@ TEST_F(MirrorLogTest, RecoveryKeepsTheOffsetOfAFirstBatchThatLooksLikeAFlippedBi
   EXPECT_EQ(print->value_or(BatchPrint()).base, Offset(1024));
 }
 
+TEST_F(MirrorLogTest, TheFirstRecordAboveOffsetZeroBeginsASegment) {
+  ASSERT_TRUE(lead(1).append(Offset(100), leader_batches(100, 1, 1), now_).ok());
+  EXPECT_EQ(replicas_.partition()->log()->log->local().active().base_offset(), Offset(100));
+}
+
 TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
   const MirrorLog log = lead(1);
   testing::BatchSpec spec{.producer_id = ProducerId(5), .producer_epoch = ProducerEpoch(0)};
