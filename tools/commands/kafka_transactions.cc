@@ -349,6 +349,10 @@ Status abort(const Options& options, BlockingClient& client) {
     producer.id = ProducerId(*options.number("producer-id"));
     producer.epoch = static_cast<int32_t>(*options.number("producer-epoch"));
     producer.coordinator_epoch = static_cast<int32_t>(*options.number("coordinator-epoch"));
+    // This form also serves brokers without DescribeProducers.
+    if (const Result<Producers> producers = producers_of(client, {partition}, std::nullopt))
+      for (const Producer& each : producers->at(partition))
+        if (each.id == producer.id) producer.transaction_start = each.transaction_start;
   }
   const auto metadata = client.await_metadata(std::vector{partition.topic});
   if (!metadata) return metadata.error();
@@ -375,7 +379,7 @@ Status abort(const Options& options, BlockingClient& client) {
       answer->message.markers.front().topics.front().partitions.front().error_code, std::nullopt,
       "Failed to abort the transaction of producer " + std::to_string(producer.id.value) +
           " on partition " + partition.str());
-  if (!written || !options.has("start-offset")) return written;
+  if (!written || producer.transaction_start.value < 0) return written;
   return check_aborted(client, partition, producer.transaction_start);
 }
 
