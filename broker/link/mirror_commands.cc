@@ -30,8 +30,15 @@ std::vector<std::string> unpromoted(const Link& link, std::vector<std::string> t
   return topics;
 }
 
-void plan_failover(const Link& link, const std::vector<std::string>& topics,
+void plan_failover(const Link& link, const std::vector<std::string>& selected,
                    const LinkProgress& progress, LinksReport& report) {
+  std::vector<std::string> topics, uncreated;
+  for (const std::string& topic : selected)
+    (link.mirrors.at(topic).state == MirrorState::creating ? uncreated : topics).push_back(topic);
+  if (!uncreated.empty())
+    report.warnings.push_back(
+        "These mirrors have not been created, so all their records are missing: " +
+        list_text(uncreated) + ".");
   if (topics.empty()) return;
   report.steps.push_back(
       "Stop fetching, abort the open transactions, and make these topics writable: " +

@@ -41,20 +41,23 @@ Status check_source_is_quiet(const SourceEnds& now, const SourceOffsets& earlier
 
 Status check_no_topic_is_missing(const std::vector<std::string>& clashes) {
   if (clashes.empty()) return {};
-  return invalid_request(fmt::format(
-      "{} Its records would be missing (topics with a clash: {}, which `quokka link status` "
-      "lists). Delete the local topic if you do not need it, leave the topic out with `quokka link "
-      "alter --exclude-topic`, or choose the mirrors to promote with --topic.",
-      clashes.front(), clashes.size()));
+  return invalid_request(
+      fmt::format("{} The local topic may lack records of the source (topics with a clash: {}, "
+                  "which `quokka link status` lists). To keep it as it is, use `quokka link alter "
+                  "--exclude-topic`, or choose the mirrors to promote with --topic. Only if it is "
+                  "an outdated copy, delete it, and the link copies it again.",
+                  clashes.front(), clashes.size()));
 }
 
 Result<std::string> find_missing_records(const Link& link, const std::vector<std::string>& topics,
                                          const SourceEnds& source, const LinkProgress& progress) {
+  if (link.state == LinkState::paused)
+    return invalid_request("The link is paused. Run `quokka link resume` first.");
   std::string obstacle;
   int64_t missing = 0;
   for (const std::string& topic : topics) {
     const Mirror& mirror = link.mirrors.at(topic);
-    if (mirror.is_paused || link.state == LinkState::paused)
+    if (mirror.is_paused)
       return invalid_request(
           fmt::format("The mirror {} is paused. Run `quokka link resume` first.", topic));
     const auto count =

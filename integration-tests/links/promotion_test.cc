@@ -88,6 +88,20 @@ TEST(LinkPromotionTest, PromoteRefusesWhileAMatchingTopicHasNoMirror) {
   EXPECT_TRUE(try_write(west, "orders", {}));
 }
 
+TEST(LinkPromotionTest, NoPromotionIsSilentAboutATopicThatWasNotCreated) {
+  Site east, west(2);
+  west.run(create_command("orders", east.bootstrap()) + " --execute");
+  west.run("link pause --name orders --execute");
+  east.create_topic("orders");
+  EXPECT_THAT(west.run_rejected("link promote --name orders --execute"), HasSubstr("is paused"));
+  // One broker is too few for the mirror's replication factor.
+  ASSERT_EQ(west.servers().stop_broker(2), 0);
+  west.run("link resume --name orders --execute");
+  west.await("orders", "a mirror", [](const auto& link) { return !link.mirrors.empty(); });
+  EXPECT_THAT(west.run("link failover --name orders --execute"),
+              HasSubstr("all their records are missing: orders."));
+}
+
 TEST(LinkPromotionTest, FailoverWithoutASourceReportsEndsLagAndAbortedTransactions) {
   Site east, west;
   east.create_topic("orders");
