@@ -128,9 +128,24 @@ void LinkSupervisor::run(const LinkCommand& command, Reported done) {
   if (!adds_topics || control_.link()->state != LinkState::active)
     return run_mirror_command(control_, command, std::move(with_link));
   topic_task_.run([this, command, with_link](const Status& synced) mutable {
-    if (synced) return run_mirror_command(control_, command, std::move(with_link));
-    with_link(LinksReport{.waits_for = synced.error().message});
+    if (!synced) return with_link(LinksReport{.waits_for = synced.error().message});
+    run_mirror_command(control_, command, [this, with_link](Result<LinksReport> result) {
+      if (!result) return with_link(std::move(result));
+      await_offsets(*std::move(result), with_link);
+    });
   });
+}
+
+// The offsets that were copied earlier may be clamped to the ends of incomplete mirrors.
+void LinkSupervisor::await_offsets(LinksReport progress, Reported done) {
+  if (!progress.waits_for.empty() || !control_.link()->options.copies_offsets)
+    return done(std::move(progress));
+  offset_task_.run(
+      [progress = std::move(progress), done = std::move(done)](const Status& copied) mutable {
+        if (!copied)
+          progress.waits_for = "The group offsets are being copied. " + copied.error().message;
+        done(std::move(progress));
+      });
 }
 
 void LinkSupervisor::refresh(Task done) {

@@ -34,6 +34,7 @@ class LinkSupervisor {
  private:
   void tick();
   void run_syncs();
+  void await_offsets(LinksReport progress, Reported done);
   void sync_for_the_last_time(const std::vector<std::string>& topics, Function<void(Status)> done);
   std::vector<std::string> promotion_warnings(const std::vector<std::string>& topics) const;
   void add_clashes(std::vector<std::string>& warnings) const;

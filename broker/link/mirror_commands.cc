@@ -123,7 +123,7 @@ Result<std::string> why_not_copying(const Link& link, const MirrorCommand& runni
       if (found->phase != PartitionPhase::copying)
         return partition + " is being compared with the source. " + found->problem;
       if (needs_no_lag && found->lag_records > 0 &&
-          (found->lag_ms > kCaughtUpLagMs || found->high_watermark == 0))
+          (found->lag_ms > kCaughtUpLagMs || !found->has_caught_up))
         lag += found->lag_records;
     }
     if (mirror.state == MirrorState::reversing)

@@ -79,7 +79,7 @@ FIELDS(LinkOrders, FIELD(link), FIELD(revision), FIELD(wants_progress), FIELD(se
        FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts))
 FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
        FIELD(high_watermark), FIELD(source_end), FIELD(lag_records), FIELD(lag_ms),
-       FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted))
+       FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted), FIELD(has_caught_up))
 FIELDS(MirrorProgress, FIELD(mirror), FIELD(attempt), FIELD(partitions))
 FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kept_groups),
        FIELD(failed_groups), FIELD(connection_error), FIELD(cuts))

@@ -36,6 +36,7 @@ class MirrorLag {
   void on_position(Offset position) {
     position_ = position;
     if (goal_.value < 0 || position < goal_) return;
+    has_caught_up_ = true;
     const bool is_complete = position >= source_end_;
     complete_at_ = is_complete ? seen_at_ : goal_seen_at_;
     goal_ = is_complete ? Offset() : source_end_;
@@ -45,6 +46,7 @@ class MirrorLag {
   Duration behind(MonoTime now) const { return now - complete_at_; }
   void describe(MonoTime now, PartitionProgress& progress) const {
     const bool is_known = source_end_.value >= 0;
+    progress.has_caught_up = has_caught_up_;
     progress.source_end = source_end_.value;
     progress.lag_records = is_known ? std::max<int64_t>(0, source_end_ - position_) : -1;
     const bool is_silent = now - seen_at_ > kSilenceMax;
@@ -57,6 +59,7 @@ class MirrorLag {
   MonoTime seen_at_, complete_at_;
   Offset goal_;  // the oldest noted end of the source that the mirror has not reached, or -1
   MonoTime goal_seen_at_;
+  bool has_caught_up_ = false;
 };
 
 }  // namespace quokka::links

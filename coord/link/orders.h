@@ -78,6 +78,7 @@ struct PartitionProgress {
   std::string problem{};
   int64_t sealed_at = -1;  // the offset at which the producer boundary begins
   std::vector<ForcedAbort> aborted{};
+  bool has_caught_up = false;  // with the end that the source had when this leader first asked
 };
 
 struct MirrorProgress {

@@ -298,8 +298,8 @@ TEST_F(MirroringTest, TheThrottleLimitsTheRateUntilItIsRemoved) {
   east->create_topic("slow");
   write_numbered(*east, "slow", std::string(kBatchBytes, 'x'), kBatches);
   const auto began = std::chrono::steady_clock::now();
-  west->run(create_command("slow", east->bootstrap()) +
-            fmt::format(" --throttle {} --execute", kThrottle));
+  west->run_rejected(create_command("slow", east->bootstrap()) +
+                     fmt::format(" --throttle {} --execute --wait --timeout 1", kThrottle));
   int64_t copied = 0;
   ASSERT_TRUE(
       eventually_slowly(kWaitMs, [&] { return (copied = bounds_of(*west, "slow").second) >= 3; }));

@@ -45,7 +45,7 @@ TEST(LinkOutageTest, L11OffsetsAreCopiedAgainAfterAnOutageOnEitherSide) {
   write_numbered(east, "orders", "v", 5);
   commit(east, "billing", "orders", {1});
   west.link_from(east, "orders");
-  ASSERT_TRUE(gets_offset(west, "billing", "orders", {1}));
+  ASSERT_EQ(committed(west, "billing", "orders").offset, 1) << "--wait includes the offsets.";
 
   ASSERT_EQ(east.servers().stop_broker(1), 0);
   west.await("orders", "an error of the offset sync", [](const links::LinkReport& link) {
