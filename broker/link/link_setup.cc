@@ -69,8 +69,8 @@ void LinkSetup::run(Function<void(Result<LinksReport>)> done) {
   if (needs_source())
     steps_.insert(steps_.end(),
                   {&LinkSetup::describe_source, &LinkSetup::check_brokers,
-                   &LinkSetup::read_their_links, &LinkSetup::plan_reversal, &LinkSetup::plan_topics,
-                   &LinkSetup::check_groups, &LinkSetup::check_acls});
+                   &LinkSetup::read_their_links, &LinkSetup::plan_reversal, &LinkSetup::check_tails,
+                   &LinkSetup::plan_topics, &LinkSetup::check_groups, &LinkSetup::check_acls});
   steps_.insert(steps_.end(), {&LinkSetup::move_producer_ids, &LinkSetup::store});
   std::ranges::reverse(steps_);
   next(draft());
@@ -147,29 +147,37 @@ void LinkSetup::describe_source() {
       });
 }
 
-void LinkSetup::check_brokers() {
-  if (!is_protocol_version_at_least(context_.config().inter_broker_protocol_version, "2.8-IV0"))
-    return next(invalid_request("Links need inter.broker.protocol.version 2.8 or later."));
+void LinkSetup::ask_brokers(const LinkOrders& orders,
+                            Function<Status(const std::vector<OrderResults>&)> judge) {
   const auto errors = std::make_shared<std::map<BrokerId, std::string>>();
-  const auto gathering = Gathering::begin(context_.loop(), scope_.bind([this, errors] {
-    if (errors->empty()) return next();
+  const auto all = std::make_shared<std::vector<OrderResults>>();
+  auto finish = [this, errors, all, judge = std::move(judge)]() mutable {
+    if (errors->empty()) return next(judge ? judge(*all) : Status());
     next(invalid_request(
         fmt::format("Broker {} {}", errors->begin()->first.value, errors->begin()->second)));
-  }));
-  const LinkOrders orders{.link = link_.name,
-                          .candidate = Link{link_.name, link_.state, link_.options,
-                                            link_.source_cluster_id, link_.security}};
+  };
+  const auto gathering = Gathering::begin(context_.loop(), scope_.bind(std::move(finish)));
   const ClusterViewPtr view = context_.view().get();
   for (const BrokerView& broker : view->brokers()) {
-    auto take = [errors, id = broker.id](const Result<OrderResults>& results) {
+    auto take = [errors, all, id = broker.id](const Result<OrderResults>& results) {
       if (!results)
         (*errors)[id] = results.error().message + ".";
       else if (!results->connection_error.empty())
         (*errors)[id] = "cannot use the link. " + results->connection_error;
+      else
+        all->push_back(*results);
     };
     send_orders(brokers_, broker.id, orders, gathering->expect<Result<OrderResults>>(take));
   }
   gathering->all_are_asked();
+}
+
+void LinkSetup::check_brokers() {
+  if (!is_protocol_version_at_least(context_.config().inter_broker_protocol_version, "2.8-IV0"))
+    return next(invalid_request("Links need inter.broker.protocol.version 2.8 or later."));
+  const Link candidate{link_.name, link_.state, link_.options, link_.source_cluster_id,
+                       link_.security};
+  ask_brokers({.link = link_.name, .candidate = candidate}, nullptr);
 }
 
 void LinkSetup::read_their_links() {
@@ -220,6 +228,9 @@ void LinkSetup::plan_reversal() {
     if (const Status usable = check_reversed(topic, mirror); !usable) return next(usable);
     reversed.mirrors[topic] = mirror;
     if (!mirror.id.is_zero()) continue;
+    // The other cluster has no record of the partitions that were added here after its promotion.
+    (forks_[topic] = mirror.fork_offsets)
+        .resize(static_cast<size_t>(mirror.partition_count), mirror.fork_offsets.empty() ? -1 : 0);
     mirror.id = draw_id(context_.ports().random);
     mirror.since_ms = context_.loop().wall_now().ms;
   }
@@ -228,13 +239,34 @@ void LinkSetup::plan_reversal() {
       fmt::format("Make these topics read-only mirrors of cluster {} at {}: {}.", cluster_.id,
                   link_.options.source_servers,
                   report_.selected_topics.empty() ? "none" : list_text(report_.selected_topics)),
-      "Move the records that only this cluster has into directories with the suffix -stray.",
-      "Copy what the other cluster has got since its promotion."};
-  if (const auto own = topics_left_out(*forward, *context_.view().get()); !own.empty())
+      "Copy what the other cluster has got since its promotion.",
+      "Move the records that only this cluster has into directories with the suffix -stray."};
+  std::vector<std::string> own = topics_left_out(*forward, *context_.view().get());
+  std::erase_if(own, [this](const std::string& topic) {
+    const auto mirror = link_.mirrors.find(topic);
+    return mirror != link_.mirrors.end() && mirror->second.state != MirrorState::promoted;
+  });
+  if (!own.empty())
     report_.warnings.push_back(
         "The other cluster never got these topics, so they stay writable here, and have no copy: " +
         list_text(own) + ".");
   next(check_topic_acls(reversed, cluster_));
+}
+
+void LinkSetup::check_tails() {
+  if (forks_.empty()) return next();
+  auto judge = [this](const std::vector<OrderResults>& all) -> Status {
+    TailSurvey merged;
+    for (const OrderResults& each : all) {
+      std::ranges::copy(each.survey.tails, std::back_inserter(merged.tails));
+      std::ranges::copy(each.survey.groups, std::back_inserter(merged.groups));
+    }
+    const Result<std::vector<std::string>> steps = plan_tails(std::move(merged));
+    if (!steps) return steps.error();
+    std::ranges::copy(*steps, std::back_inserter(report_.steps));
+    return {};
+  };
+  ask_brokers({.link = link_.name, .forks = forks_}, std::move(judge));
 }
 
 void LinkSetup::plan_topics() {

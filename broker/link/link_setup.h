@@ -28,10 +28,14 @@ class LinkSetup {
   Status draft();
   void seal_security();
   void describe_source();
+  // The next step follows if all brokers succeed and `judge`, which may be empty, accepts that.
+  void ask_brokers(const LinkOrders& orders,
+                   Function<Status(const std::vector<OrderResults>&)> judge);
   void check_brokers();
   void read_their_links();
   Status check_reversed(const std::string& topic, const Mirror& mirror) const;
   void plan_reversal();
+  void check_tails();
   void plan_topics();
   void check_groups();
   void check_acls();
@@ -53,6 +57,7 @@ class LinkSetup {
   BrokerClient brokers_;
   SourceCluster cluster_;
   Result<std::vector<LinkReport>> their_links_{std::vector<LinkReport>()};
+  ForkOffsets forks_;  // of the topics that this command reverses
   LinksReport report_;
   Scope scope_;
 };

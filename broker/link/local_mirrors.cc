@@ -6,6 +6,7 @@
 #include "broker/link/offset_clamp.h"
 #include "broker/link/offset_writer.h"
 #include "broker/link/promotion_marks.h"
+#include "broker/link/tail_survey.h"
 #include "broker/peers/producer_ids.h"
 #include "broker/replica/replica_table.h"
 #include "protocol/base/crc32c.h"
@@ -180,6 +181,10 @@ void LocalMirrors::perform(const LinkOrders& orders, Function<void(OrderResults)
       write_copied_offsets(context_, link, orders.groups[static_cast<size_t>(index)],
                            std::move(note));
   }
+  if (!orders.forks.empty())
+    survey_tails(context_, orders.forks, gathering->expect<TailSurvey>([results](TailSurvey found) {
+      results->survey = std::move(found);
+    }));
   if (orders.candidate)
     check_candidate(*orders.candidate, gathering->expect<Status>([results](const Status& status) {
       if (!status) results->connection_error = status.error().message;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "coord/causes/problem.h"
 #include "coord/link/topic_selection.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
@@ -188,6 +189,28 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
     link.mirrors[topic] = *std::move(mirror);
   }
   return topics;
+}
+
+Result<std::vector<std::string>> plan_tails(TailSurvey survey) {
+  std::ranges::sort(survey.tails);
+  const auto has_tail = [&](const std::string& topic) {
+    return std::ranges::binary_search(survey.tails, topic, {}, &OwnTail::topic);
+  };
+  std::vector<std::string> readers, steps;
+  for (const ActiveGroup& each : survey.groups)
+    if (const auto topic = std::ranges::find_if(each.topics, has_tail); topic != each.topics.end())
+      readers.push_back(each.group + " (topic " + *topic + ")");
+  if (!readers.empty())
+    return invalid_request(
+        fmt::format("These groups have members in this cluster, and would skip records after the "
+                    "truncation: {}. Stop their consumers, and run the command again. If a group "
+                    "no longer reads the topic, use kafka-consumer-groups.sh --delete-offsets.",
+                    list_text(readers)));
+  for (const OwnTail& tail : survey.tails)
+    if (tail.fork >= 0)
+      steps.push_back(fmt::format("Set aside offsets {} to {} of {}-{}.", tail.fork, tail.end - 1,
+                                  tail.topic, tail.partition));
+  return steps;
 }
 
 std::vector<std::string> topics_left_out(const LinkReport& forward, const ClusterView& view) {

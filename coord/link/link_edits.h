@@ -30,6 +30,10 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
                                                  const std::vector<std::string>& selectors,
                                                  const ClusterView& view);
 
+// Returns a step of the plan for each partition with records of its own. Fails while a group reads
+// such a topic, because its members would keep their positions and skip the new records below them.
+Result<std::vector<std::string>> plan_tails(TailSurvey survey);
+
 // Returns the topics of this cluster that `forward` would have mirrored, but has never seen.
 std::vector<std::string> topics_left_out(const LinkReport& forward, const ClusterView& view);
 

@@ -75,14 +75,17 @@ FIELDS(CopiedOffset, FIELD(topic), FIELD(partition), FIELD(offset), RAW_FIELD(me
        FIELD(previous))
 FIELDS(CopiedGroup, RAW_FIELD(group), FIELD(offsets))
 FIELDS(MirrorCut, FIELD(topic), FIELD(partition), FIELD(offset), FIELD(at_ms))
+FIELDS(OwnTail, FIELD(topic), FIELD(partition), FIELD(fork), FIELD(end))
+FIELDS(ActiveGroup, RAW_FIELD(group), FIELD(topics))
+FIELDS(TailSurvey, FIELD(tails), FIELD(groups))
 FIELDS(LinkOrders, FIELD(link), FIELD(revision), FIELD(wants_progress), FIELD(seals),
-       FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts))
+       FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts), FIELD(forks))
 FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
        FIELD(high_watermark), FIELD(source_end), FIELD(lag_records), FIELD(lag_ms),
        FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted), FIELD(has_caught_up))
 FIELDS(MirrorProgress, FIELD(mirror), FIELD(attempt), FIELD(partitions))
 FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kept_groups),
-       FIELD(failed_groups), FIELD(connection_error), FIELD(cuts))
+       FIELD(failed_groups), FIELD(connection_error), FIELD(cuts), FIELD(survey))
 FIELDS(MirrorReport, FIELD(topic), FIELD(source_topic), FIELD(id), FIELD(topic_id),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(lag_records),
        FIELD(lag_ms), FIELD(problem), FIELD(partitions), FIELD(end_offsets), FIELD(promotion))

@@ -44,6 +44,29 @@ struct MirrorCut {
   auto operator<=>(const MirrorCut&) const = default;
 };
 
+// For each topic and partition, the offset at which the other cluster was promoted, or -1.
+using ForkOffsets = std::map<std::string, std::vector<int64_t>>;
+
+// A former source has records of its own in [fork, end). If `fork` is -1, it may have some.
+struct OwnTail {
+  std::string topic{};
+  int32_t partition = 0;
+  int64_t fork = -1, end = 0;
+
+  auto operator<=>(const OwnTail&) const = default;
+};
+
+// A group that has members, and the topics on which it has committed offsets.
+struct ActiveGroup {
+  std::string group{};
+  std::vector<std::string> topics{};
+};
+
+struct TailSurvey {
+  std::vector<OwnTail> tails{};
+  std::vector<ActiveGroup> groups{};
+};
+
 struct LinkOrders {
   std::string link{};
   int64_t revision = 0;  // A broker with an older one reads the link again first.
@@ -53,6 +76,7 @@ struct LinkOrders {
   std::vector<CopiedGroup> groups{};  // that this broker coordinates
   std::optional<Link> candidate{};    // The broker tests its connection to this link's source.
   std::vector<MirrorCut> cuts{};      // to which the broker lowers the offsets of its groups
+  ForkOffsets forks{};                // of a planned reversal, for OrderResults::survey
 };
 
 enum class PartitionPhase {
@@ -96,6 +120,7 @@ struct OrderResults {
   std::vector<int32_t> kept_groups{}, failed_groups{};
   std::string connection_error{};  // of the candidate
   std::vector<MirrorCut> cuts{};   // of the last minutes
+  TailSurvey survey{};
 };
 
 }  // namespace quokka::links

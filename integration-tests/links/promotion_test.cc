@@ -245,7 +245,16 @@ TEST(LinkPromotionTest, ReverseSavesTheExtraRecordsAndCopiesOnlyTheDifference) {
   const int leader = east.leader_of("orders");
   const Texts before = batches_of(east, leader, "orders");
 
-  east.run(reverse);
+  {
+    const GroupMember forgotten(east.bootstrap(), "forgotten", "orders");
+    ASSERT_TRUE(gets_offset(east, "forgotten", "orders", {13}));
+    EXPECT_THAT(east.run_rejected(reverse), HasSubstr("forgotten (topic orders)"));
+  }
+  ASSERT_TRUE(eventually_slowly(kWaitMs, [&] {
+    return east.run("kafka-consumer-groups --describe --group forgotten --state").find("Empty") !=
+           std::string::npos;
+  }));
+  EXPECT_THAT(east.run(reverse), HasSubstr("Set aside offsets 10 to 12 of orders-0."));
   ASSERT_TRUE(becomes_identical(west, east, "orders"));
   EXPECT_EQ(stray_batches(east, leader, "orders"), Texts(before.begin() + 10, before.end()));
   double fetched_bytes = 0;
