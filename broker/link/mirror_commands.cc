@@ -80,6 +80,21 @@ void plan(const Link& link, const LinkCommand& command, const LinkProgress& prog
   }
 }
 
+void copy_deleted_again(Link& link, const std::vector<std::string>& topics, NodeContext& context) {
+  const ClusterViewPtr view = context.view().get();
+  for (const std::string& topic : topics) {
+    if (!link.mirrors.contains(topic) || !is_deleted_after_promotion(link, topic, *view)) continue;
+    Mirror& mirror = link.mirrors.at(topic);
+    mirror = {.id = draw_id(context.ports().random),
+              .topic_id = draw_id(context.ports().random),
+              .source_topic = mirror.source_topic,
+              .source_topic_id = mirror.source_topic_id,
+              .partition_count = mirror.partition_count,
+              .since_ms = context.loop().wall_now().ms};
+    if (link.state == LinkState::ended) link.state = LinkState::active;
+  }
+}
+
 Status edit(Link& link, const LinkCommand& command, const LinkProgress& progress, WallTime now) {
   const auto topics = select_mirrors(link, command.selected_topics);
   if (!topics) return topics.error();
@@ -195,8 +210,18 @@ void on_progress_known(const MirrorCommandPtr& running) {
   LinkControl& control = running->control;
   const LinkCommand& command = running->command;
   const LinkPtr link = control.link();
-  auto topics = select_mirrors(*link, command.selected_topics);
+  const ClusterViewPtr view = control.context().view().get();
+  const bool may_copy_again = command.action == LinkAction::resume &&
+                              !command.selected_topics.empty() &&
+                              link->state != LinkState::deleting;
+  auto topics = may_copy_again ? select_mirrors(*link, command.selected_topics)
+                               : select_existing_mirrors(*link, command.selected_topics, *view);
   if (!topics) return running->done(topics.error());
+  for (const std::string& topic : *topics)
+    if (is_deleted_after_promotion(*link, topic, *view))
+      running->report.steps.push_back("Create the deleted topic " + topic + " again, as a mirror.");
+  if (!running->report.steps.empty() && link->state == LinkState::ended)
+    running->report.steps.emplace_back("Mirror new matching topics again.");
   running->report.selected_topics = *std::move(topics);
   running->unpromoted_before = unpromoted(*link, running->report.selected_topics);
   if (command.action == LinkAction::create || command.action == LinkAction::alter)
@@ -208,7 +233,9 @@ void on_progress_known(const MirrorCommandPtr& running) {
   if (command.is_repeated && command.action == LinkAction::resume && !command.accepts_differences)
     return follow(running);
   control.change(
-      [running](Link& stored) {
+      [running, may_copy_again](Link& stored) {
+        if (may_copy_again)
+          copy_deleted_again(stored, running->report.selected_topics, running->control.context());
         return edit(stored, running->command, running->control.progress(),
                     running->control.context().loop().wall_now());
       },

@@ -67,7 +67,8 @@ void Promoter::run(const LinkCommand& command, Reported done) {
 
 bool Promoter::select(const AttemptPtr& attempt) {
   attempt->link = control_.link();
-  const auto selected = select_mirrors(*attempt->link, attempt->command.selected_topics);
+  const auto selected = select_existing_mirrors(*attempt->link, attempt->command.selected_topics,
+                                                *control_.context().view().get());
   if (!selected) {
     attempt->done(selected.error());
     return false;

@@ -42,10 +42,10 @@ Status check_source_is_quiet(const SourceEnds& now, const SourceOffsets& earlier
 Status check_no_topic_is_missing(const std::vector<std::string>& clashes) {
   if (clashes.empty()) return {};
   return invalid_request(
-      fmt::format("{} The local topic may lack records of the source (topics with a clash: {}, "
-                  "which `quokka link status` lists). To keep it as it is, use `quokka link alter "
-                  "--exclude-topic`, or choose the mirrors to promote with --topic. Only if it is "
-                  "an outdated copy, delete it, and the link copies it again.",
+      fmt::format("{} Records of the source may be missing (topics without a mirror: {}, which "
+                  "`quokka link status` lists). To do without them, use `quokka link alter "
+                  "--exclude-topic`, or choose the mirrors to promote with --topic. If a local "
+                  "topic is only an outdated copy, delete it, and the link copies it again.",
                   clashes.front(), clashes.size()));
 }
 

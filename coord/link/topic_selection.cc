@@ -47,6 +47,11 @@ bool NamePatterns::matches(std::string_view text) const {
   return std::ranges::any_of(patterns_, [&](const Re2Pattern& each) { return each.matches(text); });
 }
 
+bool is_deleted_after_promotion(const Link& link, const std::string& topic,
+                                const ClusterView& view) {
+  return link.mirrors.at(topic).state == MirrorState::promoted && view.topic(topic) == nullptr;
+}
+
 Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& source,
                                     const std::set<std::string>& echoes, const ClusterView& view,
                                     const LinkTable& links) {
@@ -63,9 +68,17 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
       continue;
     const std::string bare = source_name.substr(options.source_prefix.size());
     const std::string local = options.prefix + bare;
-    if (bare.starts_with("__") || link.mirrors.contains(local) || !included->matches(bare) ||
-        excluded->matches(bare))
+    const bool is_known = link.mirrors.contains(local);
+    if (bare.starts_with("__") || (is_known && !is_deleted_after_promotion(link, local, view)) ||
+        !included->matches(bare) || excluded->matches(bare))
       continue;
+    if (is_known) {
+      found.clashes.push_back(
+          fmt::format("Topic {} is not mirrored, because it was promoted and then deleted here. "
+                      "`quokka link resume --topic {}` copies it again.",
+                      source_name, local));
+      continue;
+    }
     if (!is_valid_topic_name(local)) {
       found.clashes.push_back(
           fmt::format("Topic {} cannot be mirrored, because {} is not a valid topic name.",
@@ -110,6 +123,20 @@ Result<std::vector<std::string>> select_mirrors(const Link& link,
   if (selectors.empty())
     for (const auto& [topic, mirror] : link.mirrors) selected.insert(topic);
   return std::vector(selected.begin(), selected.end());
+}
+
+Result<std::vector<std::string>> select_existing_mirrors(const Link& link,
+                                                         const std::vector<std::string>& selectors,
+                                                         const ClusterView& view) {
+  Result<std::vector<std::string>> topics = select_mirrors(link, selectors);
+  if (!topics) return topics;
+  std::erase_if(*topics, [&](const std::string& topic) {
+    return is_deleted_after_promotion(link, topic, view);
+  });
+  if (!topics->empty() || selectors.empty()) return topics;
+  return invalid_request(
+      "The selected topics were deleted after their promotion. `quokka link resume` with --topic "
+      "copies them again.");
 }
 
 }  // namespace quokka::links

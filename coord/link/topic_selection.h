@@ -26,6 +26,10 @@ class NamePatterns {
   std::vector<Re2Pattern> patterns_;
 };
 
+// Such a mirror stays in its link, so that the topic comes back only on request.
+bool is_deleted_after_promotion(const Link& link, const std::string& topic,
+                                const ClusterView& view);
+
 struct NewMirrors {
   std::map<std::string, Mirror> mirrors;  // by their name in this cluster. They have no ids yet.
   std::vector<std::string> clashes;       // a sentence for each topic that cannot be mirrored
@@ -42,5 +46,9 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
 // an error if a selector matches nothing.
 Result<std::vector<std::string>> select_mirrors(const Link& link,
                                                 const std::vector<std::string>& selectors);
+// The same without the topics that were deleted after their promotion.
+Result<std::vector<std::string>> select_existing_mirrors(const Link& link,
+                                                         const std::vector<std::string>& selectors,
+                                                         const ClusterView& view);
 
 }  // namespace quokka::links

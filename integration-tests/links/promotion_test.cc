@@ -102,6 +102,24 @@ TEST(LinkPromotionTest, NoPromotionIsSilentAboutATopicThatWasNotCreated) {
               HasSubstr("all their records are missing: orders."));
 }
 
+TEST(LinkPromotionTest, ATopicThatIsDeletedAfterADrillIsReportedAndCopiedAgainOnRequest) {
+  Site east, west;
+  east.create_topic("orders");
+  write(east, "orders");
+  west.link_from(east, "orders");
+  const std::string failover = "link failover --name orders --topic orders --execute";
+  west.run(failover);
+  west.run("kafka-topics --delete --topic orders");
+  const links::LinkReport report =
+      west.await("orders", "a warning", [](const auto& link) { return !link.warnings.empty(); });
+  EXPECT_THAT(report.warnings[0], HasSubstr("promoted and then deleted"));
+  EXPECT_THAT(west.run_rejected(failover), HasSubstr("deleted after their promotion"));
+  ASSERT_TRUE(eventually(kWaitMs, [&] { return !west.znodes().stat("/brokers/topics/orders"); }));
+  west.run("link resume --name orders --topic orders --execute --wait --timeout 60");
+  EXPECT_TRUE(becomes_identical(east, west, "orders"));
+  EXPECT_FALSE(try_write(west, "orders", {}));
+}
+
 TEST(LinkPromotionTest, FailoverWithoutASourceReportsEndsLagAndAbortedTransactions) {
   Site east, west;
   east.create_topic("orders");
