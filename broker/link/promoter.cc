@@ -193,14 +193,17 @@ void Promoter::await_writable(const AttemptPtr& attempt) {
 // Nothing can keep a producer from writing to the source right after the proof.
 void Promoter::check_source_afterwards(const AttemptPtr& attempt) {
   const int64_t now_ms = control_.context().loop().wall_now().ms;
+  // An earlier command's topics may have been reversed since, so only the latest promotion counts.
+  int64_t latest_ms = now_ms - kRecentPromotionMs;
   std::vector<std::string> all, recent;
   for (const std::string& topic : attempt->report.selected_topics) {
     const auto found = attempt->link->mirrors.find(topic);
     if (found == attempt->link->mirrors.end()) continue;
     const Promotion& promotion = found->second.promotion;
     all.push_back(topic);
-    if (!promotion.is_failover && now_ms - promotion.at_ms < kRecentPromotionMs)
-      recent.push_back(topic);
+    if (promotion.is_failover || promotion.at_ms < latest_ms) continue;
+    if (std::exchange(latest_ms, promotion.at_ms) < promotion.at_ms) recent.clear();
+    recent.push_back(topic);
   }
   // A command that has found nothing to promote may have gone to the wrong cluster.
   attempt->topics = recent.empty() ? all : recent;

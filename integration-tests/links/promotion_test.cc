@@ -245,6 +245,15 @@ TEST(LinkPromotionTest, L7FailoverSucceedsOnlyOnceTheTopicsTakeWrites) {
   EXPECT_EQ(write(west, "orders", {.partition = 1}), 1);
 }
 
+TEST(LinkPromotionTest, PromoteIgnoresATopicThatWasPromotedAndReversedBefore) {
+  Site east, west;
+  for (const char* topic : {"orders", "orders-first"}) east.create_topic(topic);
+  west.link_from(east, "orders");
+  west.run("link promote --name orders --topic orders-first --execute");
+  east.run("link reverse --name orders --execute --source-bootstrap-server " + west.bootstrap());
+  EXPECT_THAT(west.run("link promote --name orders --execute"), HasSubstr("take writes"));
+}
+
 TEST(LinkPromotionTest, ReverseSavesTheExtraRecordsAndCopiesOnlyTheDifference) {
   constexpr int kSharedBatchBytes = 50'000;
   Site east(2), west;
