@@ -113,7 +113,7 @@ void LinkControl::poll(std::vector<Uuid> realigned, Task done) {
 
 void LinkControl::on_polled(LinkProgress progress, Task done) {
   const MonoTime now = context_.loop().now();
-  progress.inherit(progress_, now - std::exchange(polled_at_, now));
+  progress.inherit(progress_, *link(), now - std::exchange(polled_at_, now));
   progress_ = std::move(progress);
   const LinkPtr before = link();
   Link advanced = *before;

@@ -84,22 +84,32 @@ void LinkProgress::add(BrokerId broker, const OrderResults& results) {
   }
 }
 
-void LinkProgress::inherit(const LinkProgress& earlier, Duration age) {
-  for (auto& [mirror, partitions] : partitions_) {
-    const auto before = earlier.partitions_.find(mirror);
-    if (before == earlier.partitions_.end()) continue;
-    for (auto& [index, now] : partitions) {
-      const auto found = before->second.find(index);
-      if (found == before->second.end()) continue;
-      const PartitionProgress& then = found->second;
-      if (then.phase == PartitionPhase::sealed) now = then;
-      if (now.source_end >= 0 || then.source_end < 0) continue;
-      now.source_end = then.source_end;
-      now.lag_records = std::max<int64_t>(0, then.source_end - now.high_watermark);
-      now.silent_ms = then.silent_ms + age.to_millis();
-      now.lag_ms = then.lag_ms + age.to_millis();
-    }
+void LinkProgress::inherit(const LinkProgress& earlier, const Link& link, Duration age) {
+  for (const auto& [topic, mirror] : link.mirrors) {
+    if (mirror.state == MirrorState::promoted) continue;
+    const MirrorKey key{mirror.id, mirror.attempt};
+    for (const Reports* reports : {&earlier.partitions_, &earlier.unreported_})
+      if (const auto before = reports->find(key); before != reports->end())
+        for (const auto& [index, then] : before->second) inherit_partition(key, then, age);
   }
+}
+
+void LinkProgress::inherit_partition(const MirrorKey& key, PartitionProgress then, Duration age) {
+  then.silent_ms += age.to_millis();
+  then.lag_ms += age.to_millis();
+  std::map<int32_t, PartitionProgress>& reported = partitions_[key];
+  const auto found = reported.find(then.partition);
+  if (found == reported.end()) {
+    if (then.phase != PartitionPhase::sealed) unreported_[key][then.partition] = then;
+    return;
+  }
+  PartitionProgress& now = found->second;
+  if (then.phase == PartitionPhase::sealed) now = then;
+  if (now.source_end >= 0 || then.source_end < 0) return;
+  now.source_end = then.source_end;
+  now.lag_records = std::max<int64_t>(0, then.source_end - now.high_watermark);
+  now.silent_ms = then.silent_ms;
+  now.lag_ms = then.lag_ms;
 }
 
 const PartitionProgress* LinkProgress::find(const Mirror& mirror, int32_t partition) const {

@@ -19,7 +19,7 @@ class LinkProgress {
   void add(BrokerId broker, const OrderResults& results);
   void add_silent(BrokerId broker, std::string why) { silent_[broker] = std::move(why); }
   // Keeps what a new leader cannot know: the last known lag, and an earlier producer boundary.
-  void inherit(const LinkProgress& earlier, Duration age);
+  void inherit(const LinkProgress& earlier, const Link& link, Duration age);
 
   // nullptr if no broker has reported the partition for the mirror's current attempt.
   const PartitionProgress* find(const Mirror& mirror, int32_t partition) const;
@@ -30,8 +30,13 @@ class LinkProgress {
   const std::map<BrokerId, std::string>& silent() const { return silent_; }
 
  private:
-  // By the id and attempt of the mirror.
-  std::map<std::pair<Uuid, int32_t>, std::map<int32_t, PartitionProgress>> partitions_;
+  using MirrorKey = std::pair<Uuid, int32_t>;  // its id and attempt
+  using Reports = std::map<MirrorKey, std::map<int32_t, PartitionProgress>>;
+
+  void inherit_partition(const MirrorKey& key, PartitionProgress then, Duration age);
+
+  Reports partitions_;
+  Reports unreported_;  // the last reports of the partitions that are between two leaders
   std::map<BrokerId, int64_t> revisions_;
   std::map<BrokerId, std::string> silent_;
   std::set<Uuid> promoted_;

@@ -171,12 +171,25 @@ TEST(LinkProgress, ATopicIsWritableOnlyWhenItIsSealedAndItsLeadersKnowThat) {
   // A new leader appends a second boundary, and finds no open transaction any more.
   LinkProgress sealed = progress_of({.phase = PartitionPhase::sealed, .sealed_at = 9});
   sealed.inherit(
-      progress_of({.phase = PartitionPhase::sealed, .sealed_at = 7, .aborted = {{0, 1, 2}}}), {});
+      progress_of({.phase = PartitionPhase::sealed, .sealed_at = 7, .aborted = {{0, 1, 2}}}), link,
+      {});
   advance_mirrors(link, sealed);
   EXPECT_EQ(link.mirrors["orders"].fork_offsets, std::vector<int64_t>{7});
   EXPECT_EQ(link.mirrors["orders"].promotion.aborted_count, 1);
   EXPECT_SAYS(why_not_writable(link, {"orders"}, sealed, *view), "Broker 1 has not confirmed");
   EXPECT_EQ(why_not_writable(link, {"orders"}, progress_of({}, 0, 5), *view), "");
+}
+
+TEST(LinkProgress, TheLastKnownLagSurvivesAPollWithoutALeader) {
+  Link link = link_of_orders();
+  LinkProgress leaderless, elected = progress_of({.high_watermark = 4});
+  leaderless.inherit(progress_of({.high_watermark = 5, .source_end = 9}), link,
+                     Duration::seconds(1));
+  EXPECT_EQ(leaderless.find(link.mirrors["orders"], 0), nullptr);
+  elected.inherit(leaderless, link, Duration::seconds(2));
+  begin_promotion(link, {"orders"}, true, elected, WallTime{10'000});
+  EXPECT_EQ(link.mirrors["orders"].promotion.lag_records, 5);
+  EXPECT_EQ(link.mirrors["orders"].promotion.lag_at_ms, 7000);
 }
 
 TEST(LinkProgress, ABrokersMarkOverridesARestoredZnode) {
