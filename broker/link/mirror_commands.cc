@@ -135,6 +135,9 @@ Result<std::string> why_not_copying(const Link& link, const MirrorCommand& runni
         return invalid_request(partition + " has stopped. " + found->problem +
                                " `quokka explain` shows the ways to go on.");
       if (found->phase == PartitionPhase::idle) return partition + " is paused.";
+      if (found->phase == PartitionPhase::detached)
+        return partition + " does not copy. " + found->problem +
+               " If this lasts, `quokka explain` shows the ways to go on.";
       if (found->phase != PartitionPhase::copying)
         return partition + " is being compared with the source. " + found->problem;
       if (needs_no_lag && found->lag_records > 0 &&

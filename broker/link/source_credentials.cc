@@ -59,7 +59,9 @@ void open_source_streams(NodeContext& context, const Scope& scope, const Link& l
   auto open = [&context, &loop = scope.loop(),
                stored = link.security]() -> Result<std::shared_ptr<Streams>> {
     const Result<Properties> security = open_source_security(stored, context.config());
-    if (!security) return security.error();
+    if (!security)
+      return Error{security.code(),
+                   fmt::format("On broker {}: {}", context.self().value, security.error().message)};
     Result<std::unique_ptr<Streams>> streams = context.ports().open_source_streams(loop, *security);
     if (!streams) return streams.error();
     return std::shared_ptr<Streams>(*std::move(streams));

@@ -71,7 +71,7 @@ std::vector<LinkOption> own_options() {
        kChanges},
       {{"timeout", Argument::INTEGER,
         "The seconds after which the command stops waiting and fails. The default is 120, or no "
-        "limit with --wait."},
+        "limit with --wait. A request in flight is not interrupted."},
        kChanges},
       {{"json", Argument::NONE, "Print the report as JSON."}, ""}};
 }

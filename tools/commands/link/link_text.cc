@@ -31,7 +31,7 @@ std::string options_text(const links::LinkOptions& options) {
   std::string text = "topics '" + joined(options.topics, "', '") + "'";
   if (!options.excluded_topics.empty())
     text += " except '" + joined(options.excluded_topics, "', '") + "'";
-  if (!options.prefix.empty()) text += " with the prefix " + options.prefix;
+  if (!options.prefix.empty()) text += " with the prefix '" + options.prefix + "'";
   if (!options.groups.empty()) text += ", groups '" + joined(options.groups, "', '") + "'";
   if (!options.follows_deletions) text += ", without deletions";
   if (options.throttle > 0)
@@ -139,7 +139,7 @@ std::string earlier_promotion_text(const links::LinksReport& report,
     for (const MirrorReport& mirror : link.mirrors)
       if (mirror.promotion && topics.contains(mirror.topic))
         at_ms = std::max(at_ms, mirror.promotion->at_ms);
-  return "Nothing has been changed, because the topics were already promoted" +
+  return "The topics take writes. Nothing has been changed, because they were already promoted" +
          (at_ms > 0 ? " at " + time_text(WallTime{at_ms}) : "") +
          ". If the link has been reversed since, --bootstrap-server must name the other cluster.\n";
 }
