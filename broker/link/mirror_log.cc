@@ -19,12 +19,10 @@ Status append_to(Log& log, Bytes batches, WallTime now) {
 
 // Followers can only copy batches, so control batches take the last offsets before `end`. There are
 // two, because recovery may take a gap before a log's last batch for a flipped bit in its offset.
-// Their timestamp is 0. Searches by time thus skip them, and in a new log the first record rolls
-// the segment, so that segment.ms counts from that record.
-Status fill(Log& log, Offset end, LeaderEpoch epoch, WallTime now) {
+Status fill(Log& log, Offset end, LeaderEpoch epoch, int64_t timestamp_ms, WallTime now) {
   std::vector<uint8_t> batches;
   for (Offset at = std::max(log.log_end(), end + -2); at < end; at = at.next()) {
-    const ProducerBoundary reset = build_producer_boundary({}, at, epoch, 0);
+    const ProducerBoundary reset = build_producer_boundary({}, at, epoch, timestamp_ms);
     batches.insert(batches.end(), reset.batches.begin(), reset.batches.end());
   }
   return batches.empty() ? Status() : append_to(log, batches, now);
@@ -102,8 +100,11 @@ Status MirrorLog::append(Offset from, Bytes batches, WallTime now) const {
   return replica_->append_mirrored(epoch_, Partition::Mirrored::records, [&](Log& log) -> Status {
     if (log.log_end() > from) return role_has_changed(replica_->name());
     const std::optional<BatchView> first = BatchCursor(batches).next();
-    const Status filled =
-        fill(log, first ? std::min(from, first->base_offset()) : from, epoch_, now);
+    // Searches by time skip both timestamps. After 0, the first record rolls the segment, so that
+    // segment.ms counts from it. Records without timestamps would not, and would expire with the 0.
+    const bool rolls = log.log_end() == Offset(0) && first && first->max_timestamp_ms() >= 0;
+    const Status filled = fill(log, first ? std::min(from, first->base_offset()) : from, epoch_,
+                               rolls ? 0 : kNoTimestamp, now);
     return filled ? append_to(log, batches, now) : filled;
   });
 }

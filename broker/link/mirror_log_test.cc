@@ -61,6 +61,14 @@ TEST_F(MirrorLogTest, TheFirstRecordAboveOffsetZeroBeginsASegment) {
   EXPECT_EQ(replicas_.partition()->log()->log->local().active().base_offset(), Offset(100));
 }
 
+TEST_F(MirrorLogTest, RecordsWithoutTimestampsExpireByTheirSegmentsModificationTime) {
+  testing::BatchSpec spec{.timestamp = kNoTimestamp};
+  spec.base_offset = Offset(100);
+  spec.leader_epoch = LeaderEpoch(1);
+  ASSERT_TRUE(lead(1).append(Offset(100), batch_of(spec), now_).ok());
+  EXPECT_EQ(facts().largest_timestamp, kNoTimestamp);
+}
+
 TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
   const MirrorLog log = lead(1);
   testing::BatchSpec spec{.producer_id = ProducerId(5), .producer_epoch = ProducerEpoch(0)};
