@@ -33,6 +33,15 @@ Status check_topic_acls(const NewMirrors& found, const SourceCluster& source) {
   return {};
 }
 
+// A mirror that has an id was reversed by an earlier command, and may have copied past its forks.
+// The other cluster has no record of the partitions that were added here after its promotion.
+std::vector<int64_t> forks_of(const Mirror& mirror) {
+  std::vector<int64_t> forks;
+  if (mirror.id.is_zero()) forks = mirror.fork_offsets;
+  forks.resize(static_cast<size_t>(mirror.partition_count), forks.empty() ? -1 : 0);
+  return forks;
+}
+
 Error with_connection_advice(const Error& error) {
   if (error.code != ErrorCode::NETWORK_EXCEPTION && error.code != ErrorCode::REQUEST_TIMED_OUT)
     return error;
@@ -77,7 +86,8 @@ void LinkSetup::run(Function<void(Result<LinksReport>)> done) {
 }
 
 void LinkSetup::next(const Status& status) {
-  // The tool would repeat a retriable error, but this one is about the source.
+  if (status.code() == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) return done_(status.error());
+  // The tool would repeat any retriable error, but the others are about the source.
   if (!status) return done_(invalid_request(status.error().message));
   if (steps_.empty()) return done_(std::move(report_));
   const Step step = steps_.back();
@@ -227,10 +237,8 @@ void LinkSetup::plan_reversal() {
     Mirror& mirror = link_.mirrors.at(topic);
     if (const Status usable = check_reversed(topic, mirror); !usable) return next(usable);
     reversed.mirrors[topic] = mirror;
+    if (mirror.state == MirrorState::reversing) forks_[topic] = forks_of(mirror);
     if (!mirror.id.is_zero()) continue;
-    // The other cluster has no record of the partitions that were added here after its promotion.
-    (forks_[topic] = mirror.fork_offsets)
-        .resize(static_cast<size_t>(mirror.partition_count), mirror.fork_offsets.empty() ? -1 : 0);
     mirror.id = draw_id(context_.ports().random);
     mirror.since_ms = context_.loop().wall_now().ms;
   }
@@ -260,6 +268,7 @@ void LinkSetup::check_tails() {
     for (const OrderResults& each : all) {
       std::ranges::copy(each.survey.tails, std::back_inserter(merged.tails));
       std::ranges::copy(each.survey.groups, std::back_inserter(merged.groups));
+      merged.lacks_groups = merged.lacks_groups || each.survey.lacks_groups;
     }
     const Result<std::vector<std::string>> steps = plan_tails(std::move(merged));
     if (!steps) return steps.error();

@@ -39,20 +39,26 @@ void survey_tails(NodeContext& context, const ForkOffsets& forks, Function<void(
   const auto gathering = Gathering::begin(
       context.loop(), [survey, done = std::move(done)]() mutable { done(std::move(*survey)); });
   auto& groups = context.services().get<GroupCoordinator>();
-  auto on_groups = [&groups, survey, gathering](const std::vector<GroupOverview>& listed) {
+  auto on_groups = [&groups, survey, gathering](ErrorCode error,
+                                                const std::vector<GroupOverview>& listed) {
+    survey->lacks_groups = error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
     for (const GroupOverview& each : listed) {
       if (each.members == 0 || each.offsets == 0) continue;
       auto take = [survey, group = each.group](const GroupShard::Fetched& fetched) {
-        if (fetched) survey->groups.push_back(with_topics(group, *fetched));
+        if (fetched)
+          survey->groups.push_back(with_topics(group, *fetched));
+        else
+          survey->lacks_groups = true;
       };
       groups.fetch_offsets({each.group, std::nullopt},
                            gathering->expect<GroupShard::Fetched>(take));
     }
     gathering->all_are_asked();
   };
-  groups.list([&loop = context.loop(), on_groups](ErrorCode, std::vector<GroupOverview> listed) {
-    loop.post([on_groups, listed = std::move(listed)] { on_groups(listed); });
-  });
+  groups.list(
+      [&loop = context.loop(), on_groups](ErrorCode error, std::vector<GroupOverview> listed) {
+        loop.post([on_groups, error, listed = std::move(listed)] { on_groups(error, listed); });
+      });
 }
 
 }  // namespace quokka::links

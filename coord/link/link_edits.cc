@@ -192,6 +192,9 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
 }
 
 Result<std::vector<std::string>> plan_tails(TailSurvey survey) {
+  if (survey.lacks_groups && !survey.tails.empty())
+    return Error{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS,
+                 "This cluster is still loading its consumer groups"};
   std::ranges::sort(survey.tails);
   const auto has_tail = [&](const std::string& topic) {
     return std::ranges::binary_search(survey.tails, topic, {}, &OwnTail::topic);

@@ -77,7 +77,7 @@ FIELDS(CopiedGroup, RAW_FIELD(group), FIELD(offsets))
 FIELDS(MirrorCut, FIELD(topic), FIELD(partition), FIELD(offset), FIELD(at_ms))
 FIELDS(OwnTail, FIELD(topic), FIELD(partition), FIELD(fork), FIELD(end))
 FIELDS(ActiveGroup, RAW_FIELD(group), FIELD(topics))
-FIELDS(TailSurvey, FIELD(tails), FIELD(groups))
+FIELDS(TailSurvey, FIELD(tails), FIELD(groups), FIELD(lacks_groups))
 FIELDS(LinkOrders, FIELD(link), FIELD(revision), FIELD(wants_progress), FIELD(seals),
        FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts), FIELD(forks))
 FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),

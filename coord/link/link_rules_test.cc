@@ -233,6 +233,17 @@ TEST(Reversal, NamesTheMatchingTopicsThatTheOtherClusterNeverGot) {
   EXPECT_EQ(topics_left_out(forward, *view_with("payments", {})), Names());
 }
 
+TEST(Reversal, WaitsOnlyForTheGroupsThatATruncationMayConcern) {
+  TailSurvey survey{{{"orders", 0, 5, 8}}, {{"billing", {"invoices"}}}};
+  EXPECT_EQ(*plan_tails(survey), Names{"Set aside offsets 5 to 7 of orders-0."});
+  survey.groups.push_back({"shipping", {"invoices", "orders"}});
+  EXPECT_SAYS(message_of(plan_tails(survey)), ": shipping (topic orders).");
+  survey.lacks_groups = true;
+  EXPECT_EQ(plan_tails(survey).code(), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  survey.tails.clear();
+  EXPECT_TRUE(plan_tails(survey).ok());
+}
+
 TEST(Reversal, NeedsTheVeryTopicThatWasMirroredAndHappensOnce) {
   Link theirs = link_of_orders(MirrorState::promoted);
   theirs.mirrors["orders"].fork_offsets = {7};

@@ -65,6 +65,7 @@ struct ActiveGroup {
 struct TailSurvey {
   std::vector<OwnTail> tails{};
   std::vector<ActiveGroup> groups{};
+  bool lacks_groups = false;  // A coordinator is still loading.
 };
 
 struct LinkOrders {
