@@ -5,6 +5,7 @@
 #include "broker/link/acl_sync.h"
 #include "broker/link/mirror_commands.h"
 #include "coord/link/link_report.h"
+#include "coord/link/topic_selection.h"
 
 namespace quokka::links {
 namespace {
@@ -108,6 +109,15 @@ std::vector<std::string> LinkSupervisor::promotion_warnings(
 }
 
 void LinkSupervisor::add_clashes(std::vector<std::string>& warnings) const {
+  const LinkPtr link = control_.link();
+  const ClusterViewPtr view = control_.context().view().get();
+  std::vector<std::string> deleted;
+  for (const auto& [topic, mirror] : link->mirrors)
+    if (is_deleted_after_promotion(*link, topic, *view)) deleted.push_back(topic);
+  // Only an active link looks for clashes, which include these topics.
+  if (link->state != LinkState::active && !deleted.empty())
+    warnings.push_back("These topics were deleted after their promotion: " + list_text(deleted) +
+                       ".");
   const std::vector<std::string>& clashes = topics_.clashes();
   warnings.insert(warnings.end(), clashes.begin(),
                   clashes.begin() + std::min<ptrdiff_t>(std::ssize(clashes), kListedClashesMax));

@@ -217,11 +217,12 @@ void on_progress_known(const MirrorCommandPtr& running) {
   const bool may_copy_again = command.action == LinkAction::resume &&
                               !command.selected_topics.empty() &&
                               link->state != LinkState::deleting;
-  auto topics = may_copy_again ? select_mirrors(*link, command.selected_topics)
-                               : select_existing_mirrors(*link, command.selected_topics, *view);
+  auto topics = command.action == LinkAction::failover
+                    ? select_existing_mirrors(*link, command.selected_topics, *view)
+                    : select_mirrors(*link, command.selected_topics);
   if (!topics) return running->done(topics.error());
   for (const std::string& topic : *topics)
-    if (is_deleted_after_promotion(*link, topic, *view))
+    if (may_copy_again && is_deleted_after_promotion(*link, topic, *view))
       running->report.steps.push_back("Create the deleted topic " + topic + " again, as a mirror.");
   if (!running->report.steps.empty() && link->state == LinkState::ended)
     running->report.steps.emplace_back("Mirror new matching topics again.");

@@ -186,15 +186,21 @@ void TopicSync::create_topic_of(const std::string& topic, const Mirror& mirror,
   if (plan.code() == ErrorCode::INVALID_REPLICATION_FACTOR) plan = plan_with(-1);
   std::string change = fmt::format("Topic {} created: partition count {}, topic id {}", topic,
                                    mirror.partition_count, mirror.topic_id.str());
-  auto on_created = [&session, topic, id = mirror.topic_id, change = std::move(change),
+  auto on_created = [&context, &session, topic, id = mirror.topic_id, change = std::move(change),
                      origin = "Mirror of link " + control_.link()->name,
                      done = std::move(done)](const Status& status) mutable {
     if (status) audit_observation(change, origin);
     if (status) return done(id);
     if (status.code() != ErrorCode::TOPIC_ALREADY_EXISTS) return done(status.error());
-    read_topic(session, topic, [done = std::move(done)](const Result<StoredTopic>& read) mutable {
-      done(read ? Result<TopicId>(read->topic.id) : read.error());
-    });
+    read_topic(
+        session, topic,
+        [&context, id, status, done = std::move(done)](const Result<StoredTopic>& read) mutable {
+          // A topic that the view lacks may be in deletion, so the mirror waits for its name.
+          if (read && read->topic.id != id &&
+              context.view().get()->topic(read->topic.id) == nullptr)
+            return done(status.error());
+          done(read ? Result<TopicId>(read->topic.id) : read.error());
+        });
   };
   if (!plan) return on_created(plan.error());
   create_topic(session, {topic, mirror.topic_id, plan->configs, plan->assignment},

@@ -129,11 +129,11 @@ Result<std::vector<std::string>> select_existing_mirrors(const Link& link,
                                                          const std::vector<std::string>& selectors,
                                                          const ClusterView& view) {
   Result<std::vector<std::string>> topics = select_mirrors(link, selectors);
-  if (!topics) return topics;
+  if (!topics || topics->empty()) return topics;
   std::erase_if(*topics, [&](const std::string& topic) {
     return is_deleted_after_promotion(link, topic, view);
   });
-  if (!topics->empty() || selectors.empty()) return topics;
+  if (!topics->empty()) return topics;
   return invalid_request(
       "The selected topics were deleted after their promotion. `quokka link resume` with --topic "
       "copies them again.");

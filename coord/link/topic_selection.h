@@ -46,7 +46,7 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
 // an error if a selector matches nothing.
 Result<std::vector<std::string>> select_mirrors(const Link& link,
                                                 const std::vector<std::string>& selectors);
-// The same without the topics that were deleted after their promotion.
+// The same without the topics that were deleted after their promotion. One must remain.
 Result<std::vector<std::string>> select_existing_mirrors(const Link& link,
                                                          const std::vector<std::string>& selectors,
                                                          const ClusterView& view);

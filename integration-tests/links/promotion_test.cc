@@ -114,7 +114,8 @@ TEST(LinkPromotionTest, ATopicThatIsDeletedAfterADrillIsReportedAndCopiedAgainOn
       west.await("orders", "a warning", [](const auto& link) { return !link.warnings.empty(); });
   EXPECT_THAT(report.warnings[0], HasSubstr("promoted and then deleted"));
   EXPECT_THAT(west.run_rejected(failover), HasSubstr("deleted after their promotion"));
-  ASSERT_TRUE(eventually(kWaitMs, [&] { return !west.znodes().stat("/brokers/topics/orders"); }));
+  EXPECT_THAT(west.run_rejected("link failover --name orders --execute"),
+              HasSubstr("deleted after"));
   west.run("link resume --name orders --topic orders --execute --wait --timeout 60");
   EXPECT_TRUE(becomes_identical(east, west, "orders"));
   EXPECT_FALSE(try_write(west, "orders", {}));

@@ -85,9 +85,9 @@ Status run_command(const LinkInvocation& invocation, const LinkCommand& command,
   if (!last) return last.error();
   // A deletion reports only the mirrors that it has failed over itself.
   if (command.action == links::LinkAction::remove) last->selected_topics = first->selected_topics;
-  if (invocation.prints_json) {
-    std::cout << json_of(*last) << "\n";
-  }
+  for (const std::string& warning : first->warnings)
+    if (std::ranges::count(last->warnings, warning) == 0) last->warnings.push_back(warning);
+  if (invocation.prints_json) std::cout << json_of(*last) << "\n";
   std::ostream& notes = invocation.prints_json ? std::cerr : std::cout;
   for (const std::string& warning : last->warnings)
     if (std::ranges::count(first->warnings, warning) == 0) warn(warning);
