@@ -75,9 +75,11 @@ bool Promoter::select(const AttemptPtr& attempt) {
   }
   attempt->report.selected_topics = *selected;
   attempt->topics.clear();
-  for (const std::string& topic : *selected)
-    if (attempt->link->mirrors.at(topic).state < MirrorState::promoting)
-      attempt->topics.push_back(topic);
+  for (const std::string& topic : *selected) {
+    const MirrorState state = attempt->link->mirrors.at(topic).state;
+    if (state < MirrorState::promoting) attempt->topics.push_back(topic);
+    if (state < MirrorState::promoted) attempt->proof->topics.insert(topic);
+  }
   const bool may_gain_topics =
       attempt->command.selected_topics.empty() && attempt->link->state <= LinkState::paused;
   if (!attempt->topics.empty() || may_gain_topics) return true;
@@ -137,7 +139,9 @@ void Promoter::judge(const AttemptPtr& attempt) {
   const MonoTime now = control_.context().loop().now();
   // A partition that is new to the proof must be quiet too.
   if (!proof.quiet_since || proof.ends != attempt->source.log_ends) {
-    proof = {attempt->source.log_ends, now, false, {}, now};
+    proof.ends = attempt->source.log_ends;
+    proof.quiet_since = now;
+    proof.has_copied_offsets = false;
   }
   report.waits_for = *missing;
   if (report.waits_for.empty() && now - proof.quiet_since.value_or(now) < kQuietPeriod)
@@ -193,20 +197,24 @@ void Promoter::await_writable(const AttemptPtr& attempt) {
 // Nothing can keep a producer from writing to the source right after the proof.
 void Promoter::check_source_afterwards(const AttemptPtr& attempt) {
   const int64_t now_ms = control_.context().loop().wall_now().ms;
-  // An earlier command's topics may have been reversed since, so only the latest promotion counts.
+  // An earlier command's topics may have been reversed since, and have grown for that reason.
+  // A new controller takes the latest promotion for that of this command.
   int64_t latest_ms = now_ms - kRecentPromotionMs;
-  std::vector<std::string> all, recent;
+  std::vector<std::string> all, own, recent;
   for (const std::string& topic : attempt->report.selected_topics) {
     const auto found = attempt->link->mirrors.find(topic);
     if (found == attempt->link->mirrors.end()) continue;
     const Promotion& promotion = found->second.promotion;
     all.push_back(topic);
+    if (!promotion.is_failover && attempt->proof->topics.contains(topic)) own.push_back(topic);
     if (promotion.is_failover || promotion.at_ms < latest_ms) continue;
     if (std::exchange(latest_ms, promotion.at_ms) < promotion.at_ms) recent.clear();
     recent.push_back(topic);
   }
   // A command that has found nothing to promote may have gone to the wrong cluster.
-  attempt->topics = recent.empty() ? all : recent;
+  attempt->topics.clear();
+  std::ranges::set_union(own, recent, std::back_inserter(attempt->topics));
+  if (attempt->topics.empty()) attempt->topics = all;
   if (attempt->topics.empty()) return attempt->done(attempt->report);
   read_ends(attempt, [attempt](const Status& read) {
     if (!read) {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,7 @@ class Promoter {
     bool has_copied_offsets = false;
     std::vector<std::string> warnings;
     MonoTime used_at;
+    std::set<std::string> topics;  // that the command has seen before they were promoted
   };
   struct Attempt {
     LinkCommand command;

@@ -127,8 +127,8 @@ TEST(CopyRules, AGroupThatHasReadHereKeepsItsOffset) {
 TEST(MirrorLag, CountsFromTheLastStateThatTheMirrorHasAndGrowsInSilence) {
   const auto second = [](int64_t number) { return MonoTime() + Duration::seconds(number); };
   MirrorLag lag(second(0), {});
+  PartitionProgress progress;
   const auto at = [&](int64_t number) {
-    PartitionProgress progress;
     lag.describe(second(number), progress);
     return std::pair(progress.lag_records, progress.lag_ms);
   };
@@ -137,8 +137,10 @@ TEST(MirrorLag, CountsFromTheLastStateThatTheMirrorHasAndGrowsInSilence) {
   lag.on_source_end(Offset(100), Offset(0), second(1));
   lag.on_source_end(Offset(200), Offset(50), second(2));
   EXPECT_EQ(at(2), Lag(150, 2000));
+  EXPECT_FALSE(progress.has_caught_up);
   lag.on_position(Offset(120));
   EXPECT_EQ(at(3), Lag(80, 2000));
+  EXPECT_TRUE(progress.has_caught_up);
   lag.on_position(Offset(250));
   EXPECT_EQ(at(3), Lag(0, 0));
   EXPECT_EQ(at(12), Lag(0, 10'000));
