@@ -217,9 +217,10 @@ void on_progress_known(const MirrorCommandPtr& running) {
   const bool may_copy_again = command.action == LinkAction::resume &&
                               !command.selected_topics.empty() &&
                               link->state != LinkState::deleting;
-  auto topics = command.action == LinkAction::failover
-                    ? select_existing_mirrors(*link, command.selected_topics, *view)
-                    : select_mirrors(*link, command.selected_topics);
+  const bool needs_topics = command.action == LinkAction::failover ||
+                            (!may_copy_again && !command.selected_topics.empty());
+  auto topics = needs_topics ? select_existing_mirrors(*link, command.selected_topics, *view)
+                             : select_mirrors(*link, command.selected_topics);
   if (!topics) return running->done(topics.error());
   for (const std::string& topic : *topics)
     if (may_copy_again && is_deleted_after_promotion(*link, topic, *view))
