@@ -5,6 +5,7 @@
 #include <string>
 
 #include "coord/link/command.h"
+#include "protocol/base/time.h"
 #include "tools/cli/options.h"
 
 namespace quokka {

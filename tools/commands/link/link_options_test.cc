@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "tools/commands/link/link_text.h"
 
 namespace quokka::link_options_test {
