@@ -75,6 +75,7 @@ LinkObserver::Batch::Batch(const BatchView& view)
       next(view.next_offset()),
       crc(crc32c(view.bytes().subspan(kLeaderEpochEnd))),
       producer(view.producer_id()),
+      timestamp(view.max_timestamp_ms()),
       is_control(view.is_control()),
       is_reset(is_producer_reset(view)) {
   const auto marker = is_control ? read_end_transaction_marker(view) : std::nullopt;
@@ -89,6 +90,8 @@ LinkObserver::Batch::Batch(const BatchView& view)
 
 bool LinkObserver::Batch::is_copy_of(const Batch& original, bool is_compacted) const {
   if (next != original.next || producer != original.producer) return false;
+  // Both clusters may abort a transaction at the same offset.
+  if (is_control && timestamp != original.timestamp) return false;
   return is_compacted ? std::ranges::includes(original.records, records) : crc == original.crc;
 }
 

@@ -58,6 +58,7 @@ class LinkObserver {
     Offset base, next;
     uint32_t crc = 0;  // of the bytes after the leader epoch
     ProducerId producer;
+    int64_t timestamp = -1;
     bool is_control = false, is_abort = false, is_reset = false;
     std::map<Offset, uint32_t> records;  // the CRC of each key and value
     std::map<Offset, RecordId> ids;
