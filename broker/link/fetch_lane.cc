@@ -115,12 +115,14 @@ void FetchLane::fetch() {
 
 void FetchLane::choose_version() {
   is_in_flight_ = true;
-  auto on_versions = [this](Result<Answer<ApiVersionsResponse>> response) {
+  auto on_versions = [this, asked_at =
+                                scope_.loop().now()](Result<Answer<ApiVersionsResponse>> response) {
     is_in_flight_ = false;
     if (!response) {
       const Error error = SourceClient::unreachable(response.error());
       return release_all(&error);
     }
+    quickest_ = scope_.loop().now() - asked_at;
     version_ = kFetchVersion;
     for (const auto& api : response->message.api_keys)
       if (api.api_key == static_cast<int16_t>(ApiKey::FETCH) && has_ids_ &&
@@ -258,9 +260,9 @@ void FetchLane::on_appended(const MirroredPartitionPtr& partition, uint64_t roun
 // Small responses stay in the CPU's cache, but each one costs a round trip. So they grow only while
 // the round trip is much of a full response's time, and not so far that a slow network times out.
 void FetchLane::adapt_size(int64_t bytes, int32_t bytes_max) {
-  if (bytes < bytes_max / 2) return;
   const Duration took = responded_at_ - sent_at_;
   quickest_ = std::min(quickest_, took);
+  if (bytes < bytes_max / 2) return;
   const bool is_distant = quickest_ > Duration::millis(10) && took.us < 3 * quickest_.us;
   if (took > Duration::seconds(3))
     wanted_bytes_ = std::max(FetchBudget::kResponseBytesMin, wanted_bytes_ / 2);

@@ -76,7 +76,7 @@ class FetchLane {
   TopicPartition last_served_;  // A full fetch begins after it, so that no partition starves.
   bool is_in_flight_ = false;
   int64_t wanted_bytes_ = FetchBudget::kResponseBytesMin;
-  Duration quickest_{Duration::us_max};  // of the full responses, which approximates a round trip
+  Duration quickest_{Duration::us_max};  // of all responses, which approximates a round trip
   MonoTime sent_at_, responded_at_, verified_at_, next_fetch_at_;
   Scope scope_;
   Scope::Timer timer_{scope_};
