@@ -5,7 +5,9 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <link.h>
+#include <poll.h>
 #include <sys/prctl.h>
+#include <ucontext.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -36,7 +38,7 @@ constexpr bool kSanitizerReportsCrashes = false;
 
 constexpr std::array kFatalSignals = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT, SIGTRAP, SIGSYS};
 constexpr size_t kSignalStackBytes = 64 << 10;
-constexpr int kCrashFramesMax = 64;
+constexpr int kCrashFramesMax = 68;  // with those of the signal handler
 constexpr unsigned kCrashReportSecondsMax = 10;
 
 // The facts that are prepared at the start, because a signal handler must not allocate.
@@ -102,7 +104,56 @@ void write_abort_reason(int descriptor, std::string_view reason) {
   CrashWriter(descriptor).text("FATAL ").text(reason).text("\n");
 }
 
-void write_crash_report(int descriptor, const siginfo_t& signal, std::span<void* const> frames) {
+#if defined(__x86_64__)
+uintptr_t program_counter(const mcontext_t& registers) {
+  return static_cast<uintptr_t>(registers.gregs[REG_RIP]);
+}
+void return_to_caller(mcontext_t& registers) {
+  registers.gregs[REG_RIP] = *reinterpret_cast<const greg_t*>(registers.gregs[REG_RSP]);
+  registers.gregs[REG_RSP] += 8;
+}
+#elif defined(__aarch64__)
+uintptr_t program_counter(const mcontext_t& registers) { return registers.pc; }
+void return_to_caller(mcontext_t& registers) { registers.pc = registers.regs[30]; }
+#else
+uintptr_t program_counter(const mcontext_t&) { return 0; }
+void return_to_caller(mcontext_t&) {}
+#endif
+
+// Returns the return addresses of the crashed thread. The unwinder reads the code at the program
+// counter, so after a call to a wild address it must begin at the caller. It can still crash on a
+// damaged stack.
+std::span<void* const> unwind(const siginfo_t& signal, mcontext_t& registers,
+                              std::span<void*> frames) {
+  const mcontext_t at_crash = registers;
+  const bool is_wild = signal.si_signo == SIGSEGV && signal.si_code > 0 &&
+                       reinterpret_cast<uintptr_t>(signal.si_addr) == program_counter(registers);
+  if (is_wild) return_to_caller(registers);
+  const auto end = frames.begin() + ::backtrace(frames.data(), static_cast<int>(frames.size()));
+  // The frames of the signal handler precede this one.
+  const auto interrupted =
+      std::find(frames.begin(), end, reinterpret_cast<void*>(program_counter(registers)));
+  registers = at_crash;
+  if (interrupted == end) return {frames.begin(), end};
+  return {is_wild ? interrupted : interrupted + 1, end};
+}
+
+void write_frame(int descriptor, size_t number, void* frame) {
+  const CrashContext& context = crash_context();
+  // All frames but the first are return addresses, which may belong to the line after the call.
+  const uintptr_t address = reinterpret_cast<uintptr_t>(frame) - (number == 0 ? 0 : 1);
+  CrashWriter out(descriptor);
+  out.text("  #").number(number).text(" ");
+  if (address >= context.first && address < context.end) {
+    out.text(context.program).text("+0x").number(address - context.load_address, 16).text("\n");
+  } else {
+    out.flush();
+    ::backtrace_symbols_fd(&frame, 1, descriptor);
+  }
+}
+
+// This part of the report needs no unwinding.
+void write_crash_head(int descriptor, const siginfo_t& signal, uintptr_t counter) {
   const CrashContext& context = crash_context();
   std::array<char, 16> thread{};
   ::prctl(PR_GET_NAME, thread.data());
@@ -116,18 +167,32 @@ void write_crash_report(int descriptor, const siginfo_t& signal, std::span<void*
   out.text(" in thread ").text(thread.data()).text(" (").number(static_cast<uint64_t>(::gettid()));
   out.text("), Unix time ").number(static_cast<uint64_t>(::time(nullptr))).text("\n");
   out.text("  ").text(context.version).text(", build id ").text(context.build_id).text("\n");
-  for (size_t i = 0; i < frames.size(); ++i) {
-    // All frames but the first are return addresses, which may belong to the line after the call.
-    const uintptr_t address = reinterpret_cast<uintptr_t>(frames[i]) - (i == 0 ? 0 : 1);
-    out.text("  #").number(i).text(" ");
-    if (address >= context.first && address < context.end) {
-      out.text(context.program).text("+0x").number(address - context.load_address, 16).text("\n");
-    } else {
-      out.flush();
-      ::backtrace_symbols_fd(&frames[i], 1, descriptor);
-    }
-  }
-  out.text("  resolve-crash.sh finds the source lines of this backtrace.\n");
+  write_frame(descriptor, 0, reinterpret_cast<void*>(counter));
+}
+
+void write_callers(int descriptor, std::span<void* const> callers) {
+  for (size_t i = 0; i < callers.size(); ++i) write_frame(descriptor, i + 1, callers[i]);
+  CrashWriter(descriptor).text("  resolve-crash.sh finds the source lines of this backtrace.\n");
+}
+
+void write_crash_report(const siginfo_t& signal, mcontext_t& registers) {
+  const CrashContext& context = crash_context();
+  const auto write_head = [&](int descriptor) {
+    if (descriptor == STDERR_FILENO && context.aborting_thread == ::gettid() &&
+        !context.file.empty())
+      write_abort_reason(descriptor, context.abort_reason);
+    write_crash_head(descriptor, signal, program_counter(registers));
+  };
+  write_to_crash_file(write_head);
+  // A blocked standard error must not keep the backtrace out of the file.
+  pollfd standard_error{STDERR_FILENO, POLLOUT, 0};
+  const bool is_writable = ::poll(&standard_error, 1, 0) == 1 && standard_error.revents == POLLOUT;
+  if (is_writable) write_head(STDERR_FILENO);
+  std::array<void*, kCrashFramesMax> frames;
+  const std::span<void* const> callers = unwind(signal, registers, frames);
+  write_to_crash_file([&](int descriptor) { write_callers(descriptor, callers); });
+  if (!is_writable) write_head(STDERR_FILENO);
+  write_callers(STDERR_FILENO, callers);
 }
 
 // A signal is blocked while its handler runs, so the core shows the thread as it was at the crash.
@@ -148,20 +213,11 @@ void limit_time_of_report() {
   ::alarm(kCrashReportSecondsMax);
 }
 
-void on_fatal_signal(int number, siginfo_t* signal, void* /*registers*/) {
+void on_fatal_signal(int number, siginfo_t* signal, void* context) {
   pid_t reporter = 0;
   if (crash_context().reporting_thread.compare_exchange_strong(reporter, ::gettid())) {
     limit_time_of_report();
-    std::array<void*, kCrashFramesMax> frames;
-    const auto count = static_cast<size_t>(::backtrace(frames.data(), kCrashFramesMax));
-    const size_t own = std::min<size_t>(count, 2);  // this function and the signal's trampoline
-    const auto write_report = [&](int descriptor) {
-      write_crash_report(descriptor, *signal, {frames.data() + own, count - own});
-    };
-    write_to_crash_file(write_report);
-    if (crash_context().aborting_thread == ::gettid() && !crash_context().file.empty())
-      write_abort_reason(STDERR_FILENO, crash_context().abort_reason);
-    write_report(STDERR_FILENO);
+    write_crash_report(*signal, static_cast<ucontext_t*>(context)->uc_mcontext);
   } else if (reporter != ::gettid()) {
     while (true) ::pause();  // the reporting thread ends the process
   }

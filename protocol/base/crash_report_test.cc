@@ -80,6 +80,20 @@ TEST(CrashReportDeathTest, AFaultNamesTheThreadTheVersionAndTheFrames) {
                   version_text() + ", build id [0-9a-f]{16,}\n  #0 victim\\+0x[0-9a-f]+\n  #1 ");
 }
 
+TEST(CrashReportDeathTest, ACallToAWildAddressNamesItAndItsCaller) {
+  EXPECT_EXIT(crash_in_worker(reinterpret_cast<void (*)()>(0x1230)),
+              testing::KilledBySignal(SIGSEGV),
+              "SIGSEGV at address 0x1230 .*#0 \\[0x1230\\]\n  #1 victim\\+0x.*  #2 ");
+}
+
+#ifdef __x86_64__
+TEST(CrashReportDeathTest, AStackThatCannotBeUnwoundStillLeavesTheProgramCounter) {
+  const auto crash = [] { asm volatile("mov $8, %rsp; mov $0x1230, %rax; jmp *%rax"); };
+  EXPECT_EXIT(crash_in_worker(crash), testing::KilledBySignal(SIGSEGV),
+              "SIGSEGV at address 0x1230 .*build id .*#0 \\[0x1230\\]");
+}
+#endif
+
 TEST(CrashReportDeathTest, AStackOverflowIsReported) {
   EXPECT_EXIT(crash_in_worker([] { overflow_stack(0); }), testing::KilledBySignal(SIGSEGV),
               "in thread worker .*#60 victim");
