@@ -126,6 +126,7 @@ struct Broker::Parts final : public CallSource {
   void prepare_inter_broker_security() override {
     security.follow(node.current_config()->sources, coordination.wall_now());
     security.certificates().look(coordination.wall_now());
+    security.certificates().renew_token(coordination.wall_now());
   }
   Status try_security(const ConfigSnapshot& wanted) override;
   void start() override { server->start(keys_served_first()); }
@@ -141,6 +142,7 @@ struct Broker::Parts final : public CallSource {
   // Calls `action` with the security of the inter-broker connections and listeners, and with that of the control plane connections.
   void for_each_security(const std::function<void(CurrentSecurity&)>& action);
   void look_at_certificates();
+  void renew_tokens(Duration delay);
   void sample_history();
   Status start_health();
   Status start_admin();
@@ -212,6 +214,17 @@ void Broker::Parts::look_at_certificates() {
   });
 }
 
+// Tokens have their own timer, because a short one would expire between two checks of the certificates.
+void Broker::Parts::renew_tokens(Duration delay) {
+  coordination.call_after(delay, [this] {
+    pool.run([this] {
+      bool has_token = false;
+      for_each_security([&](CurrentSecurity& each) { has_token |= each.certificates().renew_token(coordination.wall_now()); });
+      coordination.post([this, has_token] { renew_tokens(has_token ? TokenLogin::kCheckInterval : CertificateRenewal::kInterval); });
+    });
+  });
+}
+
 // Runs on the pool, because asking for the free space blocks when a disk hangs.
 void Broker::Parts::sample_history() {
   MetricHistory::MachineUse use{cpu_and_memory()};
@@ -268,6 +281,7 @@ void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::
   if (Status serving = start_health(); !serving) return on_started(std::move(serving));
   started = true;
   look_at_certificates();  // Sets a timer. Once the loop runs, only its own thread may do that.
+  renew_tokens(TokenLogin::kCheckInterval);
   loops.start();
   coordination.start();
   node.start(
@@ -284,12 +298,15 @@ void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::
 Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) {
   if (const Status resolved = connection_limits.resolve_hosts(node.config()); !resolved) return resolved.error();
   server = std::make_unique<Server>(server_settings(node.config(), connection_limits.limits(node.config())), handled_keys(),
-                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals(), &node.redirection()});
+                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals()});
   // The loops were made before the settings in ZooKeeper were read.
   server->use_loops(node.config().num_network_threads + node.config().num_io_threads);
   // Logins to other brokers were made before the settings in ZooKeeper were read, and may need a first token of the identity provider.
   follow_security();
-  for_each_security([this](CurrentSecurity& each) { each.certificates().look(coordination.wall_now()); });
+  for_each_security([this](CurrentSecurity& each) {
+    each.certificates().look(coordination.wall_now());
+    each.certificates().renew_token(coordination.wall_now());
+  });
   Result<std::vector<ListenerEndpoint>> told = set_listeners(listeners);
   if (!told) return told;
   metrics.collect([this](MetricSink& sink) { security.certificates().collect(sink, coordination.wall_now()); });

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/link/source_credentials.h"
+#include "protocol/client/authentication_error.h"
 #include "protocol/client/by_topic.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"
@@ -85,8 +86,7 @@ bool SourceClient::serves(const Link& link) const {
 }
 
 Error SourceClient::unreachable(const Error& cause) {
-  const bool is_rejected = cause.code == ErrorCode::SASL_AUTHENTICATION_FAILED ||
-                           cause.code == ErrorCode::UNSUPPORTED_SASL_MECHANISM;
+  const bool is_rejected = is_authentication_error(cause);
   return {cause.code,
           (is_rejected ? "Cannot authenticate to the source: " : "Cannot reach the source: ") +
               cause.message + (cause.message.ends_with('.') ? "" : ".")};

@@ -222,12 +222,17 @@ TEST_F(SecureConnection, ASessionThatEndsIsRenewed) {
   ASSERT_EQ(ask(connection, 10), "User:alice 10");
   const uint16_t first_port = last_client_port;
 
-  // The client reconnects after 85 % of the session's lifetime.
+  // The client re-authenticates after 85 % of the session's lifetime.
   bool is_due = false;
   loop.call_after(Duration::millis(1700), [&] { is_due = true; });
   ASSERT_TRUE(loop.run_until([&] { return is_due; }, Duration::seconds(20)));
   EXPECT_EQ(ask(connection, 10), "User:alice 10");
-  EXPECT_NE(last_client_port, first_port);
+  // The first session has expired by the end of this wait.
+  is_due = false;
+  loop.call_after(Duration::millis(400), [&] { is_due = true; });
+  ASSERT_TRUE(loop.run_until([&] { return is_due; }, Duration::seconds(20)));
+  EXPECT_EQ(ask(connection, 10), "User:alice 10");
+  EXPECT_EQ(last_client_port, first_port);
 }
 
 // Accepts one raw SASL message, and responds only when the test releases it.

@@ -205,7 +205,6 @@ class ReplicaFetchers::Fetcher {
   bool in_flight_ = false;
   bool may_interrupt_ = false;    // the fetch in flight may wait for long, and has not been interrupted yet
   bool is_idle_wait_ = false;     // the leader may hold that fetch for longer than replica.fetch.wait.max.ms
-  bool is_reconnecting_ = false;  // that fetch fails because this fetcher has closed the connection
   bool has_link_failed_ = false;  // the last fetch got no response
   bool waking_ = false;
   bool holds_back_ = false;  // a partition was left out of the last request by the throttle
@@ -399,8 +398,6 @@ void ReplicaFetchers::Fetcher::interrupt_fetch() {
   if (!std::exchange(may_interrupt_, false)) return;
   ClientConnection* connection = link_.to(source_);
   if (connection == nullptr || (!is_idle_wait_ && !is_interruptible())) return;
-  is_reconnecting_ = is_idle_wait_ && connection->is_expiring();
-  if (is_reconnecting_) return link_.drop("connecting again because the login expires");
   FetchRequest request;
   request.replica_id = settings_.self;
   send<FetchResponse>(*connection, request, kFetchVersionOfNames, [](const Result<Answer<FetchResponse>>&) {});
@@ -425,10 +422,6 @@ void ReplicaFetchers::Fetcher::on_topic(const FetchResponse::FetchableTopicRespo
 
 void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) {
   in_flight_ = false;
-  if (std::exchange(is_reconnecting_, false) && !answer) {
-    end_session(session_.id());
-    return wake();
-  }
   const bool had_link_failed = std::exchange(has_link_failed_, !answer);
   const ErrorCode error = answer ? answer->message.error_code : answer.code();
   if (error != ErrorCode::NONE) {

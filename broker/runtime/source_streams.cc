@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/base/log.h"
 #include "protocol/base/scope.h"
 #include "protocol/client/client_security.h"
 #include "protocol/client/sasl_streams.h"
@@ -31,7 +32,10 @@ class SourceStreams final : public Streams {
   void connect(const std::string& host, uint16_t port, Duration timeout,
                Function<void(Result<std::unique_ptr<Stream>>)> done) override {
     Streams& streams = sasl_ ? static_cast<Streams&>(*sasl_) : tcp_;
-    if (!tokens_) return streams.connect(host, port, timeout, std::move(done));
+    // The timer starts here, because the constructor does not run on the loop.
+    if (tokens_ && !std::exchange(is_renewing_, true)) plan_renewal();
+    if (!tokens_ || tokens_->login()->problem.empty())
+      return streams.connect(host, port, timeout, std::move(done));
     // If there is no new token, the login says why.
     scope_.on_pool(
         *logins_, [tokens = tokens_, now = scope_.loop().wall_now()] { return tokens->renew(now); },
@@ -41,10 +45,27 @@ class SourceStreams final : public Streams {
   }
 
  private:
+  // Open connections re-authenticate with the latest token.
+  void plan_renewal() {
+    scope_.call_after(TokenLogin::kCheckInterval, [this] {
+      auto renew = [tokens = tokens_, now = scope_.loop().wall_now()] {
+        return tokens->renew(now);
+      };
+      scope_.on_pool(*logins_, renew, [this](const Status& renewed) {
+        if (!renewed)
+          log_warn_every(Duration::seconds(60),
+                         "Cannot renew the token of a link. Retrying. Cause: {}",
+                         renewed.error().message);
+        plan_renewal();
+      });
+    });
+  }
+
   TcpStreams tcp_;
   std::optional<SaslStreams> sasl_;
   const std::shared_ptr<TokenLogin> tokens_;
   Pool* const logins_;
+  bool is_renewing_ = false;
   Scope scope_;
 };
 

@@ -15,18 +15,9 @@ constexpr int64_t kWarnedBeforeMs = 30 * kDayMs;
 
 }  // namespace
 
-CertificateRenewal::Times CertificateRenewal::times_of(const TlsSettings& settings) {
-  Times times;
-  std::error_code ignored;
-  for (const std::string& path : {settings.keystore_location, settings.truststore_location})
-    times.push_back(path.empty() ? std::filesystem::file_time_type()
-                                 : std::filesystem::last_write_time(path, ignored));
-  return times;
-}
-
 void CertificateRenewal::watch(std::string owner, TlsSettings settings, TlsContext::Side side,
                                std::shared_ptr<CurrentTls> tls) {
-  Times written = times_of(settings);
+  TlsFileTimes written = tls_file_times(settings);
   MutexLock lock(mutex_);
   std::erase_if(all_, [&](const Watched& each) {
     return each.owner == owner;
@@ -50,7 +41,7 @@ void CertificateRenewal::look_at_files(WallTime now) {
   // A context that only this list holds belonged to a listener that was closed.
   std::erase_if(all_, [](const Watched& each) { return each.tls.use_count() == 1; });
   for (Watched& each : all_) {
-    if (Times written = times_of(each.settings); written != each.written) {
+    if (TlsFileTimes written = tls_file_times(each.settings); written != each.written) {
       each.written = std::move(written);
       renew(each);
     }
@@ -65,22 +56,29 @@ std::string CertificateRenewal::problem_of(const std::string& owner) const {
   return watched == all_.end() ? std::string() : watched->problem;
 }
 
+bool CertificateRenewal::renew_token(WallTime now) {
+  std::shared_ptr<TokenLogin> login;
+  {
+    MutexLock lock(mutex_);
+    login = token_login_;
+  }
+  if (const Status renewed = login ? login->renew(now) : Status(); !renewed)
+    log_error_every(Duration::seconds(60),
+                    "Cannot renew the token with which this broker authenticates to other brokers. "
+                    "Retrying. Cause: {}",
+                    renewed.error().message);
+  return login != nullptr;
+}
+
 void CertificateRenewal::look(WallTime now) {
   look_at_files(now);
   std::vector<std::shared_ptr<TokenKeys>> token_keys;
-  std::shared_ptr<TokenLogin> token_login;
   {
     MutexLock lock(mutex_);
     std::erase_if(token_keys_,
                   [](const std::shared_ptr<TokenKeys>& each) { return each.use_count() == 1; });
     token_keys = token_keys_;
-    token_login = token_login_;
   }
-  if (token_login)
-    if (const Status renewed = token_login->renew(now); !renewed)
-      log_error_every(Duration::seconds(60),
-                      "This broker gets no new token to log in to other brokers: {}",
-                      renewed.error().message);
   for (const std::shared_ptr<TokenKeys>& each : token_keys)
     each->look(now);  // may block on the network
 }

@@ -5,7 +5,6 @@
 // The broker owns it. It is thread-safe, but look() blocks on I/O and is called on the pool.
 #pragma once
 
-#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,8 +28,10 @@ class CertificateRenewal {
   // look() also refreshes the JWKS of identity providers. The first refresh is attempted before
   // this method returns.
   void watch(std::shared_ptr<TokenKeys> keys, WallTime now) EXCLUDES(mutex_);
-  // look() also renews the token with which this broker authenticates to other brokers.
+  // Sets the token with which this broker authenticates to other brokers.
   void watch(std::shared_ptr<TokenLogin> login) EXCLUDES(mutex_);
+  // Renews that token if it is due, which blocks on the network. Returns false if there is none.
+  bool renew_token(WallTime now) EXCLUDES(mutex_);
   void look(WallTime now) EXCLUDES(mutex_);
   // Like look(), but checks only certificates, so it does not block on the network.
   void look_at_files(WallTime now) EXCLUDES(mutex_);
@@ -39,18 +40,16 @@ class CertificateRenewal {
   void collect(MetricSink& sink, WallTime now) EXCLUDES(mutex_);
 
  private:
-  using Times = std::vector<std::filesystem::file_time_type>;
   struct Watched {
     std::string owner;
     TlsSettings settings;
     TlsContext::Side side;
     std::shared_ptr<CurrentTls> tls;
-    Times written;
+    TlsFileTimes written;
     std::string problem{};  // why the current files cannot be used
     WallTime warn_at{};     // the earliest time of the next expiry warning
   };
 
-  static Times times_of(const TlsSettings& settings);
   static void renew(Watched& watched);
   static void warn_of_expiry(Watched& watched, WallTime now);
 

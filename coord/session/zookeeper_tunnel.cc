@@ -290,7 +290,9 @@ struct ZookeeperTunnel::Passage : std::enable_shared_from_this<Passage> {
   void end() {
     if (scope.is_closed()) return;
     scope.close();
-    core.loop.post([self = shared_from_this()] { self->core.passages.erase(self); });
+    core.loop.post([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->core.passages.erase(self);
+    });
   }
 
   Core& core;

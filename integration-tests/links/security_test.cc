@@ -40,10 +40,8 @@ class SecuredSites {
   SecuredSites() {
     for (const char* principal : {"kafka/127.0.0.1", "kerberos"}) realm_.add(principal);
     key_tab = realm_.key_tab("kerberos", "link.keytab");
-    const test::TokenIssuer issuer("k1");
-    std::ofstream(path("keys.json")) << issuer.key_set();
-    std::ofstream(path("token")) << issuer.sign(
-        fmt::format(R"({{"sub":"oauth","iat":1,"exp":{}}})", ::time(nullptr) + 3600));
+    std::ofstream(path("keys.json")) << issuer_.key_set();
+    issue_token(3600);
     east = std::make_unique<Site>(1, source_keys(), [this](int, int port) {
       return BrokerKeys{
           {"listeners", fmt::format("PLAINTEXT://127.0.0.1:{},SSL://{},MTLS://{},SASL_SSL://{}",
@@ -57,6 +55,11 @@ class SecuredSites {
   }
 
   std::string path(const std::string& file) const { return certificates_.directory() + "/" + file; }
+  void issue_token(int seconds) const {
+    std::ofstream(path("token.new")) << issuer_.sign(
+        fmt::format(R"({{"sub":"oauth","iat":1,"exp":{}}})", ::time(nullptr) + seconds));
+    std::filesystem::rename(path("token.new"), path("token"));
+  }
 
  private:
   static std::string free_address() { return "127.0.0.1:" + std::to_string(free_port()); }
@@ -83,6 +86,7 @@ class SecuredSites {
   }
 
   KerberosRealm realm_;
+  const test::TokenIssuer issuer_{"k1"};
   const Certificates certificates_;
 
  public:
@@ -230,6 +234,18 @@ TEST_F(LinkSecurityTest, Scram) {
 TEST_F(LinkSecurityTest, Oauthbearer) {
   const std::string file = sites->path("token");
   expect_mirroring("oauth", sites->sasl, with_token(file), {text_of_file(file)});
+}
+
+TEST_F(LinkSecurityTest, ALinkReportsAnExpiredTokenAndGoesOnWithTheNext) {
+  east().create_topic("expiry");
+  sites->issue_token(10);
+  west().run(create_with("expiry", sites->sasl, with_token(sites->path("token"))));
+  EXPECT_TRUE(eventually_slowly(kWaitMs, [] {
+    return west().tool("link status").output.find("the token has expired") != std::string::npos;
+  }));
+  sites->issue_token(3600);
+  write(east(), "expiry", {});
+  EXPECT_TRUE(becomes_identical(east(), west(), "expiry", 0));
 }
 
 TEST_F(LinkSecurityTest, Gssapi) {

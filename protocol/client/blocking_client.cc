@@ -20,7 +20,12 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPo
   settings.request_timeout = timeout.value_or(settings_.request_timeout);
   settings.connect_timeout = std::min(settings_.connect_timeout, settings.request_timeout);
   Streams& streams = sasl_streams_ ? static_cast<Streams&>(*sasl_streams_) : plain_streams_;
+  if (const Status reloaded = settings_.tls ? settings_.tls->reload() : Status(); !reloaded)
+    warn_once("the changed certificates cannot be used: " + reloaded.error().message);
   auto connection = BlockingConnection::open(loop_, streams, std::move(settings));
+  if (connection.ok()) reached_.insert(address.str());
+  // A server whose certificate was trusted before has probably let it expire, and will get a new one.
+  if (connection.code() == ErrorCode::INVALID_CONFIG && reached_.contains(address.str())) return Error{ErrorCode::NETWORK_EXCEPTION, connection.error().message};
   if (!connection.ok() || sasl_streams_ || !(*connection)->serves(ApiKey::SASL_HANDSHAKE)) return connection;
   // A SASL listener responds to ApiVersions, and closes the connection at any other request.
   (*connection)->check_first_loss_with([this, address]() -> Status {

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,7 +34,7 @@ struct BlockingClientSettings {
   Duration request_timeout = Duration::seconds(30);  // of one request (request.timeout.ms)
   Duration api_timeout = Duration::seconds(60);      // of what the user asked for, with all its attempts (default.api.timeout.ms)
   Duration retry_backoff = Duration::millis(100);
-  std::shared_ptr<const CurrentTls> tls = nullptr;  // without TLS
+  std::shared_ptr<CurrentTls> tls = nullptr;        // without TLS
   std::optional<SaslLogin> login = std::nullopt;    // without SASL
   std::shared_ptr<TokenLogin> tokens = nullptr;     // instead, for OAUTHBEARER
 
@@ -161,6 +162,7 @@ class BlockingClient {
   std::optional<SaslStreams> sasl_streams_;  // above the plain ones, if the user logs in
   std::map<BrokerId, HostPort> addresses_;
   std::map<std::string, std::string> port_mistakes_;  // by address, from the last probes
+  std::set<std::string> reached_;                     // the addresses to which a connection has succeeded
   MonoTime next_probe_{};
   std::unique_ptr<BlockingConnection> bootstrap_;
   std::map<BrokerId, std::unique_ptr<BlockingConnection>> connections_;

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <utility>
 
 #include "protocol/base/backoff.h"
 #include "protocol/base/bytes.h"
 #include "protocol/base/scope.h"
+#include "protocol/client/authentication_error.h"
 #include "protocol/client/host_port.h"
 #include "protocol/messages/api_table.h"
 #include "protocol/messages/headers.h"
@@ -41,6 +43,8 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     int32_t correlation = 0;
     std::vector<uint8_t> header;
     bool written = false;
+    // A response waits here until the request's write has completed, because the stream reads the request's bytes until then.
+    std::optional<Result<ClientResponse>> response{};
   };
   enum class State { idle, backing_off, connecting, connected };
 
@@ -61,8 +65,8 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   std::string name() const { return HostPort{settings.host, settings.port}.str(); }
 
   // A callback never runs inside the call that causes it.
-  void later(OnAnswer on_answer, Error error) {
-    loop.post([called = std::move(on_answer), e = std::move(error)]() mutable { called(std::move(e)); });
+  void later(OnAnswer on_answer, Result<ClientResponse> result) {
+    loop.post([called = std::move(on_answer), result = std::move(result)]() mutable { called(std::move(result)); });
   }
 
   void connect() {
@@ -76,7 +80,11 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   void on_connect_failed(const Error& error) {
     ++connect_timeout.failures;
     fail_all(error);
-    // Requests that come meanwhile wait for the next attempt.
+    back_off();
+  }
+
+  // Requests that come meanwhile wait for the next attempt.
+  void back_off() {
     state = State::backing_off;
     connection.call_after(backoff.next_delay(), [this] {
       state = State::idle;
@@ -88,7 +96,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     stream = std::move(connected);
     state = State::connected;
     connect_timeout.reset();
-    backoff.reset();
+    if (!was_closed_unheard) backoff.reset();
     frame.clear();
     filled = 0;
     has_heard = false;
@@ -100,20 +108,14 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
 
   void write_more() {
     if (state != State::connected || writing) return;
-    if (!waiting.empty() && stream->is_expiring()) {
-      // What is in flight is answered first.
-      if (!in_flight.empty()) return;
-      drop_stream();
-      return connect();
-    }
     std::vector<Bytes> pieces;
     size_t first = in_flight.size();
     while (!waiting.empty() && in_flight.size() < settings.requests_in_flight_max) {
       in_flight.push_back(std::move(waiting.front()));
       waiting.pop_front();
       Pending& pending = in_flight.back();
-      pending.correlation = next_correlation++;
-      if (next_correlation < 0) next_correlation = 0;
+      pending.correlation = next_correlation;
+      next_correlation = next_correlation == INT32_MAX ? 0 : next_correlation + 1;
       pending.header = encode_header(pending.request, pending.correlation, settings.client_id);
       pieces.push_back(pending.header);
       for (const Encoded::Chunk& chunk : pending.request.body.chunks())
@@ -132,16 +134,18 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     for (Pending& pending : in_flight) pending.written = true;
     auto alive = shared_from_this();
     const Scope::Ticket same = connection.ticket();
-    finish_answerless();
+    finish_completed();
     if (same.is_valid()) write_more();
   }
 
-  void finish_answerless() {
+  static bool awaits_response(const Pending& pending) { return pending.request.expects_answer && !pending.response; }
+
+  void finish_completed() {
     const Scope::Ticket same = connection.ticket();
-    while (same.is_valid() && !in_flight.empty() && in_flight.front().written && !in_flight.front().request.expects_answer) {
+    while (same.is_valid() && !in_flight.empty() && in_flight.front().written && !awaits_response(in_flight.front())) {
       Pending done = std::move(in_flight.front());
       in_flight.pop_front();
-      done.on_answer(ClientResponse{});
+      done.on_answer(done.response ? *std::move(done.response) : ClientResponse{});
     }
   }
 
@@ -150,7 +154,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   void read_more() {
     if (frame.size() - filled < kReadAhead / 4) frame.resize(std::max(filled + kReadAhead, wanted()));
     stream->read_some(MutableBytes(frame).subspan(filled), connection.bind([this](Result<size_t> got) {
-      if (!got) return lose({got.code(), got.error().message + hint()});
+      if (!got) return lose({got.code(), got.error().message + (is_authentication_error(got.error()) ? "" : hint())});
       *got == 0 ? on_end() : on_read(*got);
     }));
   }
@@ -171,6 +175,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
 
   void on_read(size_t count) {
     has_heard = true;
+    backoff.reset();
     filled += count;
     auto alive = shared_from_this();
     const Scope::Ticket same = connection.ticket();
@@ -204,19 +209,19 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   void on_answer(std::vector<uint8_t> answer) {
     auto correlation = load_be<int32_t>(answer.data() + 4);
     // Brokers answer in order.
-    if (in_flight.empty() || in_flight.front().correlation != correlation)
+    const auto oldest = std::find_if(in_flight.begin(), in_flight.end(), awaits_response);
+    if (oldest == in_flight.end() || oldest->correlation != correlation)
       return lose({ErrorCode::NETWORK_EXCEPTION, name() + ": an answer to request " + std::to_string(correlation) + ", which is not the oldest one open"});
-    Pending done = std::move(in_flight.front());
-    in_flight.pop_front();
+    Pending& done = *oldest;
     size_t header_bytes = 0;
     Result<ResponseHeader> header =
         decode_response_header(Bytes(answer).subspan(4), request_api(done.request).response_header_version(done.request.version), header_bytes);
     if (header) {
-      done.on_answer(ClientResponse{std::move(answer), 4 + header_bytes});
+      done.response.emplace(ClientResponse{std::move(answer), 4 + header_bytes});
     } else {
-      done.on_answer(Error{ErrorCode::NETWORK_EXCEPTION, name() + ": " + header.error().message});
+      done.response.emplace(Error{ErrorCode::NETWORK_EXCEPTION, name() + ": " + header.error().message});
     }
-    finish_answerless();
+    finish_completed();
   }
 
   // Ends.
@@ -225,7 +230,10 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     drop_stream();
     state = State::idle;
     fail_all(error);
-    if (state == State::idle && !waiting.empty()) connect();
+    // A server may accept each connection and then close it, as TLS 1.3 does for an expired client certificate. One such loss causes no
+    // backoff, because a broker that is being killed does the same.
+    const bool is_closed_unheard = !has_heard && error.code != ErrorCode::REQUEST_TIMED_OUT;
+    if (std::exchange(was_closed_unheard, is_closed_unheard) && is_closed_unheard) back_off();
   }
 
   void drop_stream() {
@@ -243,7 +251,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     for (Pending& pending : waiting) failed.push_back(std::move(pending));
     waiting.clear();
     auto alive = shared_from_this();
-    for (Pending& pending : failed) later(std::move(pending.on_answer), error);
+    for (Pending& pending : failed) later(std::move(pending.on_answer), pending.response ? *std::move(pending.response) : error);
   }
 
   void arm(MonoTime deadline) {
@@ -286,6 +294,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   std::unique_ptr<Stream> stream;
   bool writing = false;
   bool has_heard = false;  // anything on this connection
+  bool was_closed_unheard = false;  // the last connection ended before its first response
   int32_t next_correlation = 0;
   std::deque<Pending> waiting;
   std::deque<Pending> in_flight;
@@ -322,8 +331,6 @@ void ClientConnection::disconnect(const std::string& why) {
 }
 
 bool ClientConnection::connected() const { return session_->state == Session::State::connected; }
-
-bool ClientConnection::is_expiring() const { return connected() && session_->stream->is_expiring(); }
 
 size_t ClientConnection::unanswered() const { return session_->waiting.size() + session_->in_flight.size(); }
 

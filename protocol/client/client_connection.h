@@ -46,7 +46,7 @@ struct ClientResponse {
 
 // The loop's own thread only; callbacks come on the loop, never inline, each once. It connects when first needed and again after a loss, with
 // back-off. Loss of the connection or a time-out fails everything unanswered with NETWORK_EXCEPTION or REQUEST_TIMED_OUT: whether the broker
-// acted on it is then unknown. Destroying it closes the connection and destroys callbacks uncalled.
+// acted on it is then unknown. Destroying it closes the connection and destroys callbacks uncalled, except those of requests that have already failed.
 class ClientConnection {
  public:
   using OnAnswer = Function<void(Result<ClientResponse>)>;
@@ -62,8 +62,6 @@ class ClientConnection {
   void disconnect(const std::string& why);
 
   bool connected() const;
-  // True if the login is about to expire. A request is then sent only after those in flight have their responses.
-  bool is_expiring() const;
   // Requests sent or waiting whose answer has not come.
   size_t unanswered() const;
   const ClientSettings& settings() const;

@@ -13,9 +13,9 @@
 namespace quokka {
 
 struct ClientSecurity {
-  std::shared_ptr<const CurrentTls> tls;  // nullptr without TLS
-  std::optional<SaslLogin> login;         // nullopt without SASL
-  std::shared_ptr<TokenLogin> tokens;     // set instead of `login` for OAUTHBEARER
+  std::shared_ptr<CurrentTls> tls;     // nullptr without TLS
+  std::optional<SaslLogin> login;      // nullopt without SASL
+  std::shared_ptr<TokenLogin> tokens;  // set instead of `login` for OAUTHBEARER
 };
 
 // Reads security.protocol and the configs that it needs, including the files that they name. An

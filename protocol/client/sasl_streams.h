@@ -1,27 +1,26 @@
-// Opens streams that are authenticated with SASL. Each connection begins with SaslHandshake and
-// SaslAuthenticate, and is handed to the caller once the broker has authenticated it.
+// Opens streams that are authenticated with SASL.
 #pragma once
 
+#include <list>
 #include <memory>
-#include <optional>
 #include <string>
 
-#include "protocol/base/loop.h"
-#include "protocol/base/serial.h"
+#include "protocol/base/scope.h"
 #include "protocol/client/stream.h"
 #include "protocol/security/sasl_client.h"
 
 namespace quokka {
 
+struct SaslIdentity;
+
+// The caller gets a connection once the broker has authenticated it, and must follow the rules of
+// SaslStream. Each client has one of these for each of its loops, and only that loop calls it.
 class SaslStreams final : public Streams {
  public:
   // `inner`, `loop` and `pool` must outlive this object. Fetching a Kerberos ticket blocks the
   // pool, or the loop if there is no pool.
   SaslStreams(Streams& inner, Loop& loop, LoginSource login, std::string client_id,
-              Pool* pool = nullptr)
-      : inner_(inner), loop_(loop), login_(std::move(login)), client_id_(std::move(client_id)) {
-    if (pool != nullptr) tickets_ = std::make_shared<Serial>(*pool);
-  }
+              Pool* pool = nullptr);
   SaslStreams(Streams& inner, Loop& loop, SaslLogin login, std::string client_id)
       : SaslStreams(
             inner, loop,
@@ -36,11 +35,9 @@ class SaslStreams final : public Streams {
 
  private:
   Streams& inner_;
-  Loop& loop_;
-  const LoginSource login_;
-  const std::string client_id_;
-  // Fetches tickets one at a time, so that an unresponsive KDC blocks at most one pool thread.
-  std::shared_ptr<Serial> tickets_;
+  const std::shared_ptr<SaslIdentity> identity_;
+  std::list<std::unique_ptr<Stream>> authenticating_;
+  Scope scope_;
 };
 
 }  // namespace quokka

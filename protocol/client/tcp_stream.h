@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "protocol/base/scope.h"
+#include "protocol/client/authentication_error.h"
 #include "protocol/client/stream.h"
 #include "protocol/security/tls_client.h"
 
@@ -18,6 +19,17 @@ namespace quokka {
 
 inline Error network_error(const std::string& where, const std::string& what) {
   return {ErrorCode::NETWORK_EXCEPTION, where + ": " + what};
+}
+
+inline bool rejects_certificate(const boost::system::error_code& error) {
+  return error.category() == boost::asio::error::get_ssl_category() &&
+         is_certificate_alert(error.value());
+}
+
+// With TLS 1.3, a client learns only after its handshake that its certificate was rejected.
+inline Error network_error(const std::string& where, const boost::system::error_code& error) {
+  if (!rejects_certificate(error)) return network_error(where, error.message());
+  return network_error(where, std::string(kCertificateRejected) + ": " + error.message());
 }
 
 // `Socket` is an Asio socket, or an Asio TLS stream that has completed its handshake.
@@ -43,7 +55,7 @@ class TcpStream final : public Stream {
           if (error == boost::asio::error::eof ||
               error == boost::asio::ssl::error::stream_truncated)
             return called(size_t{0});
-          if (error) return called(network_error(name, error.message()));
+          if (error) return called(network_error(name, error));
           called(count);
         }));
   }
@@ -52,11 +64,16 @@ class TcpStream final : public Stream {
     std::vector<boost::asio::const_buffer> buffers;
     buffers.reserve(pieces.size());
     for (Bytes piece : pieces) buffers.emplace_back(piece.data(), piece.size());
+    // A write has several steps. None may begin after the stream is destroyed, because TLS would
+    // copy from pieces that have been freed.
+    auto next_step = [open = scope_.ticket()](const boost::system::error_code& error, size_t sent) {
+      return open.is_valid() ? boost::asio::transfer_all()(error, sent) : 0;
+    };
     boost::asio::async_write(
-        *socket_, std::move(buffers),
+        *socket_, std::move(buffers), std::move(next_step),
         scope_.bind([kept = socket_, name = name_, called = std::move(done)](
                         const boost::system::error_code& error, size_t) mutable {
-          called(error ? Status(network_error(name, error.message())) : Status());
+          called(error ? Status(network_error(name, error)) : Status());
         }));
   }
 

@@ -90,6 +90,7 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
     secured->async_handshake(TlsSocketStream::client, [self = shared_from_this()](const boost::system::error_code& error) {
       if (!self->done) return;
       if (!error) return self->finish({});
+      if (rejects_certificate(error)) return self->finish(network_error(self->name + ": SSL handshake failed", error));
       const Error failed = explain_failed_handshake(self->secured->native_handle(), error.message());
       self->finish(Error{failed.code, self->name + ": " + failed.message});
     });

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json/value.hpp>
+#include <chrono>
 #include <fstream>
 #include <iterator>
 #include <utility>
@@ -22,7 +23,6 @@ namespace {
 
 constexpr const char* kUrl = "sasl.oauthbearer.token.endpoint.url";
 constexpr Duration kTokenReadTimeout = Duration::seconds(10);
-constexpr int64_t kRetryMs = 10'000;  // applies while the last token is still valid
 // A token is renewed after this share of its lifetime (sasl.login.refresh.window.factor).
 constexpr int64_t kUsedPercent = 80;
 
@@ -177,11 +177,20 @@ Result<TokenLogin::Token> TokenLogin::get_token() const {
   return token;
 }
 
+void TokenLogin::drop_expired_token(WallTime now) {
+  if (expires_ <= now && !last_failure_.empty())
+    login_.set(login_with("", "there is no valid token: " + last_failure_));
+}
+
 Status TokenLogin::renew(WallTime now) {
   {
     MutexLock lock(mutex_);
+    drop_expired_token(now);
     if (now < due_ || std::exchange(is_renewing_, true)) return {};
   }
+  const auto began = std::chrono::steady_clock::now();
+  if (request_.tls)
+    if (auto reloaded = TlsContext::reloaded(request_.tls)) request_.tls = *std::move(reloaded);
   Result<Token> token = get_token();
   if (token && token->expires <= now) token = invalid_config("the token has expired");
   MutexLock lock(mutex_);
@@ -189,14 +198,17 @@ Status TokenLogin::renew(WallTime now) {
   if (token) {
     expires_ = token->expires;
     due_ = WallTime{now.ms + (token->expires.ms - now.ms) * kUsedPercent / 100};
+    backoff_.reset();
+    last_failure_.clear();
     login_.set(login_with(std::move(token->text), ""));
     return {};
   }
-  if (expires_ > now) due_ = WallTime{now.ms + kRetryMs};
-  Error error{token.code(), std::string(kUrl) + "=" + request_.url + ": " + token.error().message};
-  if (expires_ <= now)
-    login_.set(login_with("", "there is no token to log in with: " + error.message));
-  return error;
+  // An unresponsive provider takes longer than the backoff, which therefore begins only now.
+  now.ms += (std::chrono::steady_clock::now() - began) / std::chrono::milliseconds(1);
+  due_ = WallTime{now.ms + backoff_.next_delay().to_millis()};
+  last_failure_ = std::string(kUrl) + "=" + request_.url + ": " + token.error().message;
+  drop_expired_token(now);
+  return Error{token.code(), last_failure_};
 }
 
 }  // namespace quokka

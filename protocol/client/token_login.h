@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "protocol/base/backoff.h"
 #include "protocol/base/current.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/result.h"
@@ -19,6 +20,9 @@ namespace quokka {
 
 class TokenLogin {
  public:
+  // A long-running owner calls renew() this often.
+  static constexpr Duration kCheckInterval = Duration::seconds(1);
+
   struct Settings {
     std::string url;              // sasl.oauthbearer.token.endpoint.url
     std::string jaas;             // sasl.jaas.config
@@ -40,7 +44,8 @@ class TokenLogin {
   std::shared_ptr<const SaslLogin> login() const { return login_.get(); }
 
   // Fetches a new token once 80% of the current token's lifetime has passed. If that fails, the
-  // current token is used until it expires. Thread-safe. Blocks on files and on the network.
+  // current token is used until it expires, and calls during the backoff do not retry.
+  // Thread-safe. Blocks on files and on the network.
   Status renew(WallTime now) EXCLUDES(mutex_);
 
  private:
@@ -52,15 +57,18 @@ class TokenLogin {
   TokenLogin();
   Result<Token> get_token() const;
   Result<HttpResponse> request_with_retries() const;
+  void drop_expired_token(WallTime now) REQUIRES(mutex_);
 
-  std::string file_;  // "" if tokens come from an identity provider.
-  HttpRequest request_;
+  std::string file_;     // "" if tokens come from an identity provider.
+  HttpRequest request_;  // only the thread that has set is_renewing_ uses it
   Duration retry_backoff_, retry_time_max_;
 
   Mutex mutex_;
   bool is_renewing_ GUARDED_BY(mutex_) = false;
   WallTime due_ GUARDED_BY(mutex_){};
   WallTime expires_ GUARDED_BY(mutex_){};
+  Backoff backoff_ GUARDED_BY(mutex_){.first = Duration::millis(250), .cap = Duration::seconds(5)};
+  std::string last_failure_ GUARDED_BY(mutex_);
   Current<SaslLogin> login_;
 };
 

@@ -105,6 +105,17 @@ TEST_F(Tokens, ATokenIsReplacedBeforeItExpires) {
   std::filesystem::remove_all(directory);
 }
 
+TEST_F(Tokens, AnUnavailableProviderIsAskedWithABackoff) {
+  settings = {{"sasl.oauthbearer.token.endpoint.url", "file:///nonexistent/token"}};
+  const std::shared_ptr<TokenLogin> login = open().value();
+  int attempts = 0;
+  for (int64_t ms = 0; ms < 60'000; ms += 10)
+    if (!login->renew({ms})) ++attempts;
+  EXPECT_GE(attempts, 10);
+  EXPECT_LE(attempts, 20);
+  EXPECT_NE(login->login()->problem.find("cannot be read"), std::string::npos);
+}
+
 TEST_F(Tokens, SettingsThatCannotWorkAreRefused) {
   const auto refusal = [&] { return open().error().message; };
   EXPECT_NE(refusal().find("sasl.oauthbearer.token.endpoint.url is missing"), std::string::npos);

@@ -39,7 +39,7 @@ struct SaslLogin {
   // loop.
   bool waits() const { return kerberos != nullptr; }
 };
-// Called for each connection, on its loop, because the credential may change.
+// Called for each authentication, on its loop, because the credential may change.
 using LoginSource = std::function<std::shared_ptr<const SaslLogin>()>;
 
 // Parses sasl.mechanism, sasl.jaas.config and sasl.kerberos.service.name ("" if it is not set). For

@@ -1,5 +1,6 @@
 #include "protocol/security/tls_client.h"
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -66,6 +67,21 @@ Error explain_failed_handshake(const ssl_st* session, const std::string& error) 
   }
   return invalid_config("SSL handshake failed: the server's certificate is not trusted (" + why +
                         "). Check that it is valid, and that ssl.truststore.location has its CA");
+}
+
+bool is_certificate_alert(int openssl_error) {
+  switch (ERR_GET_REASON(static_cast<unsigned>(openssl_error)) - SSL_AD_REASON_OFFSET) {
+    case SSL_AD_BAD_CERTIFICATE:
+    case SSL_AD_UNSUPPORTED_CERTIFICATE:
+    case SSL_AD_CERTIFICATE_REVOKED:
+    case SSL_AD_CERTIFICATE_EXPIRED:
+    case SSL_AD_CERTIFICATE_UNKNOWN:
+    case SSL_AD_CERTIFICATE_REQUIRED:
+    case SSL_AD_UNKNOWN_CA:
+      return true;
+    default:
+      return false;
+  }
 }
 
 void stop_session(ssl_st* session) {

@@ -29,4 +29,7 @@ Error explain_failed_handshake(const ssl_st* session, const std::string& error);
 // Makes all further reads and writes of the session fail without touching their buffers.
 void stop_session(ssl_st* session);
 
+// Returns true if the error is an alert by which the peer rejects this side's certificate.
+bool is_certificate_alert(int openssl_error);
+
 }  // namespace quokka

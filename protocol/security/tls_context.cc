@@ -143,6 +143,9 @@ class TlsContextMaker {
     if (const Status obeyed = check_jvm_options(*jvm_properties(), JvmFeature::tls); !obeyed)
       return obeyed.error();
     context_.reset(new TlsContext);
+    context_->settings_ = settings_;
+    context_->side_ = is_server_ ? TlsContext::Side::server : TlsContext::Side::client;
+    context_->file_times_ = tls_file_times(settings_);
     context_->native_ = SSL_CTX_new(is_server_ ? TLS_server_method() : TLS_client_method());
     context_->checks_host_name_ = settings_.checks_host_name;
     SSL_CTX_set_options(native(), SSL_OP_NO_RENEGOTIATION | SSL_OP_ENABLE_KTLS |
@@ -317,6 +320,20 @@ class TlsContextMaker {
 
 Result<std::shared_ptr<const TlsContext>> TlsContext::make(const TlsSettings& settings, Side side) {
   return TlsContextMaker(settings, side).make();
+}
+
+Result<std::shared_ptr<const TlsContext>> TlsContext::reloaded(
+    std::shared_ptr<const TlsContext> context) {
+  if (tls_file_times(context->settings_) == context->file_times_) return context;
+  return make(context->settings_, context->side_);
+}
+
+TlsFileTimes tls_file_times(const TlsSettings& settings) {
+  TlsFileTimes times;
+  std::error_code ignored;
+  for (const std::string& path : {settings.keystore_location, settings.truststore_location})
+    if (!path.empty()) times.push_back(std::filesystem::last_write_time(path, ignored));
+  return times;
 }
 
 }  // namespace quokka

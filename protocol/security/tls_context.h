@@ -2,9 +2,11 @@
 // trusted CAs, protocol versions and cipher suites.
 #pragma once
 
+#include <filesystem>
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"
@@ -15,6 +17,10 @@ struct ssl_st;
 
 namespace quokka {
 
+using TlsFileTimes = std::vector<std::filesystem::file_time_type>;
+// Returns when the keystore and the truststore were last written.
+TlsFileTimes tls_file_times(const TlsSettings& settings);
+
 // This class is immutable, so any thread may use it.
 class TlsContext {
  public:
@@ -22,6 +28,10 @@ class TlsContext {
   // Reads the keystore and truststore. An INVALID_CONFIG error names the key, the file, the problem
   // and the fix.
   static Result<std::shared_ptr<const TlsContext>> make(const TlsSettings& settings, Side side);
+  // Returns a new context if the keystore or truststore has changed since `context` was made, and
+  // otherwise `context` itself.
+  static Result<std::shared_ptr<const TlsContext>> reloaded(
+      std::shared_ptr<const TlsContext> context);
   ~TlsContext();
 
   // Creates the session of one connection. The caller owns it.
@@ -42,6 +52,9 @@ class TlsContext {
   TlsContext() = default;
   friend class TlsContextMaker;
 
+  TlsSettings settings_;
+  Side side_ = Side::client;
+  TlsFileTimes file_times_;
   ssl_ctx_st* native_ = nullptr;
   bool checks_host_name_ = true;
   WallTime expires_{INT64_MAX};

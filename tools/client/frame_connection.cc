@@ -71,7 +71,8 @@ void FrameConnection::on_read(size_t count) {
     const size_t whole = 4 + static_cast<size_t>(length);
     if (end_ - begin_ < whole) break;
     const Bytes answer = Bytes(inbox_).subspan(begin_ + 4, whole - 4);
-    if (unanswered_.empty() || unanswered_.front().correlation != load_be<int32_t>(answer.data()))
+    if (unanswered_.size() == unsent_ ||
+        unanswered_.front().correlation != load_be<int32_t>(answer.data()))
       return on_lost_({ErrorCode::NETWORK_EXCEPTION,
                        "an answer came that does not belong to the oldest request"});
     const MonoTime began = unanswered_.front().began;

@@ -16,12 +16,19 @@ Result<AwsKeys> AwsKeyCache::keys(WallTime now) {
   {
     const MutexLock lock(mutex_);
     if (has_valid_keys(now) && now < renew_at_) return cached_->keys;
+    if (failure_ && !has_valid_keys(now) && is_backing_off(now)) return *failure_;
     renew_at_ = {now.ms + kRenewRetryMs};
   }
   const Result<ExpiringKeys> fetched = fetch_();
   const MutexLock lock(mutex_);
-  if (!fetched && !has_valid_keys(now)) return fetched.error();
+  if (!fetched && !has_valid_keys(now)) {
+    failure_ = fetched.error();
+    retry_at_ = {now.ms + backoff_.next_delay().to_millis()};
+    return *failure_;
+  }
   if (fetched) {
+    failure_.reset();
+    backoff_.reset();
     cached_ = *fetched;
     const std::optional<WallTime> end = fetched->expires_at;
     renew_at_.ms =
@@ -34,6 +41,11 @@ Result<AwsKeys> AwsKeyCache::keys(WallTime now) {
 void AwsKeyCache::discard() {
   const MutexLock lock(mutex_);
   cached_.reset();
+}
+
+// The backoff also ends if the clock has been set back.
+bool AwsKeyCache::is_backing_off(WallTime now) const {
+  return now < retry_at_ && retry_at_.ms - now.ms <= backoff_.cap.to_millis();
 }
 
 bool AwsKeyCache::has_valid_keys(WallTime now) const {

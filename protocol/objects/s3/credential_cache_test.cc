@@ -40,6 +40,15 @@ TEST_F(AwsKeyCacheTest, KeepsValidKeysWhileTheSourceFails) {
   EXPECT_EQ(id_at(3600), "down");
 }
 
+TEST_F(AwsKeyCacheTest, BacksOffAfterTheKeysHaveExpiredAndRecovers) {
+  EXPECT_EQ(id_at(0), "old");
+  next = invalid_config("down");
+  for (int request = 0; request < 1000; ++request) EXPECT_EQ(id_at(3600 + request / 10), "down");
+  EXPECT_LT(fetches, 30);
+  next = ExpiringKeys{{"new", "s"}};
+  EXPECT_EQ(id_at(3705), "new");
+}
+
 TEST_F(AwsKeyCacheTest, UsesInstanceKeysPastTheirDateUntilTheStoreRejectsThem) {
   next->outlives_expiry = true;
   EXPECT_EQ(id_at(4000), "old");
