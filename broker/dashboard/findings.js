@@ -8,6 +8,7 @@ import {count} from './words.js';
 const SEVERITIES = ['error', 'warning', 'notice'];
 
 const TITLES = {
+  'authentication-fails': 'Brokers cannot authenticate to each other',
   'broker-flapping': 'A broker is on probation',
   'client-refused': 'Rejected requests',
   'client-throttled': 'Quota exceeded',

@@ -38,6 +38,19 @@ Problem finding_of(BrokerId id, const Accusation& accusation, const FailoverFact
   return problem;
 }
 
+// A failure report cannot tell a rejected login from silence, but the findings of the witness can.
+void attribute_to_authentication(BrokerId id, Accusation accusation, const Problems& found,
+                                 Problem& finding) {
+  const auto failure = std::ranges::find_if(found, [&](const Problem& each) {
+    return each.kind == "authentication-fails" && each.subject == finding.subject;
+  });
+  if (failure == found.end() || accusation.evidence != Evidence::silence) return;
+  accusation.suspect.cause = "gets no heartbeats from " + brokers_text(accusation.witnesses) +
+                             ", because authentication fails";
+  finding.cause = accusation_text(id, accusation) + ".";
+  finding.advice = failure->advice;
+}
+
 // Returns why the work of a silent broker cannot fail over. Returns "" if fast failover is
 // available, and either no witness or enough witnesses have reported the broker.
 std::string obstacle_to_failover(const BrokerView& broker, const FailoverFacts& facts) {
@@ -95,6 +108,7 @@ Problems explain_suspicions(const FailoverFacts& facts, const Question& question
     if (each.kind == "broker-silent") silent.insert(each.subject);
   for (const auto& [id, accusation] : facts.accusations) {
     Problem problem = failover_findings::finding_of(id, accusation, facts);
+    failover_findings::attribute_to_authentication(id, accusation, found, problem);
     // An unreachable suspect is not queried, so every explanation lacks its findings.
     if (problem.kind != "broker-suspected" && !question.is_about_everything()) continue;
     if (problem.kind == "contact-lost" && silent.contains(problem.subject)) continue;

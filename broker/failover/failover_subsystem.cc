@@ -1,6 +1,7 @@
 #include "broker/failover/failover_subsystem.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "broker/replica/replica_table.h"
@@ -164,7 +165,10 @@ void FailoverSubsystem::depose_suspected_controller() {
 }
 
 void FailoverSubsystem::find_problems(const Question& question, Function<void(Problems)> done) {
-  done(question.is_about_everything() ? log_.recent_failovers() : Problems());
+  Problems found = question.is_about_everything() ? log_.recent_failovers() : Problems();
+  if (!question.wants_figures)
+    std::ranges::move(heartbeats_.authentication_failures(), std::back_inserter(found));
+  done(std::move(found));
 }
 
 void FailoverSubsystem::draw_conclusions(const Question& question, const Problems& found,

@@ -5,9 +5,11 @@
 
 #include "broker/peers/refused_broker.h"
 #include "broker/replica/replica_table.h"
+#include "coord/causes/broker_causes.h"
 #include "coord/failover/witness_ring.h"
 #include "protocol/base/log.h"
 #include "protocol/base/timer_grid.h"
+#include "protocol/client/authentication_error.h"
 
 namespace quokka {
 namespace {
@@ -52,6 +54,14 @@ void Heartbeats::on_controlled_shutdown(const Incarnation& broker) {
   if (links_.contains(broker)) detector_.on_controlled_shutdown(broker.id);
 }
 
+Problems Heartbeats::authentication_failures() const {
+  Problems found;
+  for (const auto& [subject, link] : links_)
+    if (const auto& error = link->last_error; error && is_authentication_error(*error))
+      found.push_back(explain_failed_authentication(context_.self(), subject.id, *error));
+  return found;
+}
+
 // The request times out, which closes its connection, only long after the subject counts as lost.
 // Until then, a late response still proves that the subject is alive.
 void Heartbeats::send(BrokerId id, Link& link) {
@@ -74,9 +84,14 @@ void Heartbeats::on_result(BrokerId id, Link& link,
   const auto send_after = [&](Duration delay) {
     link.scope.call_after(delay, [this, id, &link] { send(id, link); });
   };
+  link.last_error = result ? std::nullopt : std::optional(result.error());
   if (!result || error == ErrorCode::BROKER_NOT_AVAILABLE) {
     const std::string cause = result ? "another broker has its address" : result.error().message;
-    log_debug("A heartbeat to broker {} failed: {}", id, cause);
+    if (!result && is_authentication_error(result.error()))
+      log_warn_every_for(std::to_string(id.value), Duration::seconds(60),
+                         "Cannot authenticate to broker {}. Retrying. Cause: {}", id, cause);
+    else
+      log_debug("A heartbeat to broker {} failed: {}", id, cause);
     detector_.on_failure(id, cause.ends_with(kConnectionRefused), now);
     link.retries.first = kFirstHeartbeatRetry;
     link.retries.cap = timing_.heartbeat_interval();

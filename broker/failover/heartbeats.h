@@ -3,10 +3,12 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "broker/failover/busy_notices.h"
 #include "broker/subsystem/node_context.h"
+#include "coord/causes/problem.h"
 #include "coord/failover/detector.h"
 #include "protocol/base/backoff.h"
 #include "protocol/messages/peer_heartbeat.h"
@@ -27,6 +29,8 @@ class Heartbeats {
   // Does nothing if this broker does not watch `broker`.
   void on_controlled_shutdown(const Incarnation& broker);
   const std::vector<Detector::Loss>& losses() const { return losses_; }
+  // Returns a problem for each subject whose last heartbeat failed in the authentication.
+  Problems authentication_failures() const;
 
  private:
   struct Link {
@@ -35,6 +39,7 @@ class Heartbeats {
     BrokerClient client;
     Backoff retries{};
     bool has_responded = false;
+    std::optional<Error> last_error{};  // nullopt after a response
     Scope scope;
   };
 

@@ -12,6 +12,7 @@
 #include "coord/causes/problem_messages.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/znodes/paths.h"
+#include "protocol/client/authentication_error.h"
 #include "protocol/messages/describe_cluster.h"
 
 namespace quokka {
@@ -159,6 +160,9 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
       broker, request, {kDescribeCluster, kPatience}, gathering,
       [this, broker, answers,
        asked_at = loop_.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
+        if (!answer && is_authentication_error(answer.error()))
+          return answers.found->push_back(
+              explain_failed_authentication(self_, broker, answer.error()));
         // The finding about the suspicion already explains why the broker does not respond.
         if (!answer && accused()->suspects.contains(broker)) return;
         if (!answer)

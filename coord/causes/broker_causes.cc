@@ -90,6 +90,18 @@ Problem explain_silence(BrokerId broker, Duration timeout, const Error& error) {
           "network between the brokers may be interrupted."};
 }
 
+Problem explain_failed_authentication(BrokerId client, BrokerId server, const Error& error) {
+  return {"authentication-fails",
+          Severity::error,
+          broker_text(server),
+          std::nullopt,
+          "Broker " + std::to_string(client.value) + " cannot authenticate to " +
+              broker_text(server) + ": " + error.message +
+              (error.message.ends_with('.') ? "" : "."),
+          "Check the inter-broker credentials of both brokers: their passwords and certificates, "
+          "and the identity provider or KDC. The brokers retry by themselves."};
+}
+
 std::optional<Problem> compare_clocks(BrokerId broker, int64_t ahead_ms, BrokerId reference) {
   if (std::abs(ahead_ms) < kClocksDiffer.to_millis()) return std::nullopt;
   return Problem{"clock",

@@ -11,6 +11,7 @@
 #include "integration-tests/cluster/child.h"
 #include "integration-tests/cluster/kerberos_realm.h"
 #include "integration-tests/cluster/local_cluster.h"
+#include "integration-tests/explanations/explained_cluster.h"
 #include "protocol/security/kerberos_client.h"
 
 namespace quokka {
@@ -93,6 +94,21 @@ TEST(Kerberos, BrokersAndClientsLogInWithTickets) {
         .create_topic_and_wait("topic-" + std::to_string(realm.logins(kBroker)), 1, 2);
     return realm.logins(kBroker) > 6;
   }));
+}
+
+TEST(Kerberos, BrokersExplainAnOutageOfTheKdcAndRecover) {
+  KerberosRealm realm;
+  realm.add(kBroker, "4seconds");
+  ClusterOptions options = options_with(realm.key_tab(kBroker, "broker.keytab"), 2);
+  options.keys["connections.max.reauth.ms"] = "3000";
+  LocalCluster cluster(options);
+  realm.stop_kdc();
+  const Problem problem = await_problem(cluster, 1, "authentication-fails", "broker 2", "KDC");
+  EXPECT_NE(problem.cause.find("KDC"), std::string::npos) << cluster.explanation();
+  realm.start_kdc();
+  EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
+    return !problem_told_by(cluster, 1, "authentication-fails", "broker 2");
+  })) << cluster.explanation();
 }
 
 std::string frame(std::string_view content) {
