@@ -11,9 +11,8 @@
 //
 // Deviations: a broker that has just started answers when the controller has told it about the cluster (keys_served_first in handled_apis.h). Kafka says
 // at once that there are no brokers and no topics, which clients take for the truth. And __cluster_metadata is not created by being asked for, but
-// INVALID_TOPIC_EXCEPTION. Newer releases of librdkafka are not given a silent suspect that leads nothing (ClientRedirection).
+// INVALID_TOPIC_EXCEPTION.
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,7 +22,6 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/quota/mutation_quota.h"
-#include "broker/request/client_redirection.h"
 #include "broker/request/gathering.h"
 #include "broker/topics/metadata_answer.h"
 #include "broker/topics/topic_creation.h"
@@ -74,13 +72,10 @@ void create_missing(AutomaticTopics topics, Loop& coordination, std::shared_ptr<
 }
 
 void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity,
-            ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, ClientRedirection& redirection,
-            const Access& access) {
+            ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, const Access& access) {
   const ClusterViewPtr view = view_holder.get();
   const MutationQuota quota(quotas, *call, kNeverStrict);
-  std::set<BrokerId> unlisted = redirection.unlisted_for(call->peer(), call->version());
   const auto answer = std::make_shared<MetadataAnswer>(std::move(call), std::move(decoded), view, identity.cluster_id, access);
-  answer->unlist(std::move(unlisted));
   if (const ErrorCode error = answer->check(); error != ErrorCode::NONE) return answer->fail(error);
 
   std::vector<std::string_view> missing = answer->add_known();

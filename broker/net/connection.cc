@@ -505,8 +505,6 @@ void Connection::depart() {
       lane_.meters.on_throttled();
       mute(exchange.throttle);
     }
-    has_served_records_ = slot.outcome->kind == Outcome::Kind::answer &&
-                          (exchange.head.api_key == kProduceKey || exchange.head.api_key == static_cast<int16_t>(ApiKey::FETCH));
     switch (slot.outcome->kind) {
       case Outcome::Kind::close:
         state_.on_close_requested();
@@ -592,17 +590,7 @@ void Connection::on_all_sent() {
     close(close_reason_);
   } else if (order_.size() == 0 && !state_.reads_requests()) {
     close(peer_closed_at_ ? "the peer closed" : "the broker or its listener stops");
-  } else if (takes_redirection()) {
-    close("the client is to refresh its metadata after a failover");
   }
-}
-
-// Closing a connection drops the requests in flight, and the client retries them. It does not retry acks=0 and admin requests, so those connections stay.
-bool Connection::takes_redirection() {
-  ClientRedirection* const redirection = lane_.server.redirection;
-  if (redirection == nullptr || !redirection->is_disconnecting()) return false;
-  const bool is_between_requests = order_.size() == 0 && size_filled_ == 0 && left_over_.empty();
-  return is_between_requests && has_served_records_ && !is_muted_ && redirection->take_disconnect(*peer_, accepted_at_, lane_.loop.now());
 }
 
 // As Kafka mutes the channel of a throttled client. Answers that are ready are still sent.

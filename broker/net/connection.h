@@ -147,7 +147,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void begin_cold_read();
   void on_sent();
   void on_all_sent();
-  bool takes_redirection();
   void forget(const Exchange& exchange);
   void mute(Duration duration);
   size_t memory_bytes() const { return request_bytes_ + writer_.memory_bytes(); }
@@ -195,7 +194,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool has_closing_outcome_ = false;  // a request closes the connection once those before it are answered, so no later one may begin
 
   ResponseWriter writer_;
-  bool has_served_records_ = false;  // the latest request was a Produce or Fetch that got a response
   bool writing_ = false;  // the next send waits for the socket, a file or its turn on the loop
 };
 

@@ -493,25 +493,6 @@ TEST(Connection, OnlyAFollowersFetchLearnsOfTheNextRequest) {
   parked.clear();
 }
 
-TEST(Connection, RedirectionClosesAConnectionOnlyAfterAResponseWithRecords) {
-  TestServer server({}, [](CallPtr call) {
-    call->peer().software_name = "librdkafka";
-    if (body_text(*call) == "acks=0") return call->answer_nothing();
-    call->answer(text_response("response"));
-  });
-  RawClient client(server.port);
-  client.send(request(3, 1, 1, "metadata"));
-  ASSERT_TRUE(client.receive_frame());
-  server.redirection.begin_disconnects(server.loops.at(0).now() + Duration::micros(1));
-  client.send(request(0, 3, 2, "acks=0"));
-  ASSERT_TRUE(eventually([&] { return server.handler.delivered == 2; }));
-  client.send(request(3, 1, 3, "metadata"));
-  ASSERT_TRUE(client.receive_frame());
-  client.send(request(1, 4, 4, "fetch"));
-  ASSERT_TRUE(client.receive_frame());
-  EXPECT_TRUE(client.is_closed_by_peer());
-}
-
 TEST(Connection, APeerThatSendsNoMoreDoesNotKeepItsPlaceForEver) {
   ServerSettings settings;
   settings.half_closed_max = Duration::millis(100);

@@ -16,7 +16,6 @@
 #include "broker/net/response_meters.h"
 #include "broker/net/server_settings.h"
 #include "broker/request/call.h"
-#include "broker/request/client_redirection.h"
 #include "broker/request/refusals.h"
 
 namespace quokka {
@@ -34,7 +33,6 @@ struct ServerContext {
   Registry& metrics;
   std::shared_ptr<RequestBudget> budget;
   Refusals* refusals = nullptr;  // of Server::Ports
-  ClientRedirection* redirection = nullptr;  // of Server::Ports
   std::shared_ptr<ConnectionMetrics> connections = std::make_shared<ConnectionMetrics>();
 
   void note_refusal(Refusal refusal) const {

@@ -16,7 +16,6 @@
 
 namespace quokka {
 
-class ClientRedirection;
 class Refusals;
 
 class ColdReadPool;
@@ -31,7 +30,6 @@ class Server {
     CallHandler& handler;
     Registry& metrics;
     Refusals* refusals = nullptr;  // records the clients that are refused; may be nullptr
-    ClientRedirection* redirection = nullptr;  // may be nullptr
   };
 
   Server(ServerSettings settings, ServedKeys served, Ports ports);

@@ -3,7 +3,6 @@
 
 #include "broker/balance/balance_subsystem.h"
 #include "broker/failover/failover_subsystem.h"
-#include "broker/failover/silent_brokers.h"
 #include "broker/group/diagnosis/group_diagnosis.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/insight.h"
@@ -69,7 +68,6 @@ void Node::add_serving_subsystems() {
   subsystems_->add<ShareStateSubsystem>();
   subsystems_->add<CoordinatorSubsystem>();
   subsystems_->add<FailoverSubsystem>();
-  subsystems_->add<SilentBrokers>();
   subsystems_->add<RequestSubsystem>();
   subsystems_->add<TieringSubsystem>();
   subsystems_->add<StoreAccessSubsystem>(storage_);
@@ -180,7 +178,6 @@ const ViewHolder& Node::view() const { return context_->view(); }
 const ReplicaTable* Node::replicas() const { return context_->services().find<ReplicaTable>(); }
 Refusals& Node::refusals() { return context_->services().get<Refusals>(); }
 
-ClientRedirection& Node::redirection() { return context_->services().get<ClientRedirection>(); }
 Traffic* Node::traffic() { return context_->services().find<Traffic>(); }
 
 }  // namespace quokka

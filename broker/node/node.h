@@ -21,7 +21,6 @@ class Dispatch;
 class Insight;
 class ListenerSubsystem;
 class NodeContext;
-class ClientRedirection;
 class Refusals;
 class ReplicaTable;
 class ProtocolVersionSubsystem;
@@ -73,7 +72,6 @@ class Node {
   // The parts that the subsystems provide are there once the listeners open.
   NodeContext& context() { return *context_; }
   Refusals& refusals();
-  ClientRedirection& redirection();
   Traffic* traffic();
 
  private:

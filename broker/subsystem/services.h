@@ -15,7 +15,6 @@ class AccusedHolder;
 class Authorizer;
 class Balancer;
 class ClientQuotas;
-class ClientRedirection;
 class ClusterLinks;
 class ConfigStore;
 class Configuration;
@@ -128,7 +127,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // tiered storage
                                      const TieringStatus, const TieringGate, const StoreAccessTracker,
                                      // requests
-                                     FetchReader, TopicCreator, Traffic, ScratchPool, ClientRedirection,
+                                     FetchReader, TopicCreator, Traffic, ScratchPool,
                                      // share groups
                                      ShareCoordinator, ShareStateStore, ShareDelivery, QueueInspector,
                                      // balancing

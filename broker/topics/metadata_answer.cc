@@ -138,7 +138,8 @@ MetadataAnswer::Partition MetadataAnswer::partition_of(const PartitionView& view
 void MetadataAnswer::add_brokers() {
   for (const BrokerView& broker : view_->brokers()) {
     const Endpoint* endpoint = broker.endpoint(listener_);
-    if (endpoint == nullptr || (broker.is_suspected && unlisted_.contains(broker.id))) continue;
+    // A suspect stays listed. Since 2.10, librdkafka can hang in a transaction if its group coordinator leaves the list.
+    if (endpoint == nullptr) continue;
     auto& entry = brokers_.emplace_back();
     entry.node_id = broker.id;
     entry.host = endpoint->host;

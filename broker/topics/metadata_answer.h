@@ -2,7 +2,6 @@
 #pragma once
 
 #include <deque>
-#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_set>
@@ -30,8 +29,6 @@ class MetadataAnswer {
   std::vector<std::string_view> add_known();
   // A topic without partitions. The name lives as long as this.
   void add_topic(std::string_view name, ErrorCode error);
-  // The list of brokers omits these while they are suspected (see ClientRedirection).
-  void unlist(std::set<BrokerId> brokers) { unlisted_ = std::move(brokers); }
   bool may_create() const { return decoded_.request.allow_auto_topic_creation; }
   // On the connection's loop.
   Requester requester() const { return requester_of(*call_); }
@@ -62,7 +59,6 @@ class MetadataAnswer {
   const ClusterViewPtr view_;
   const std::string listener_;
   const Access access_;
-  std::set<BrokerId> unlisted_;
   MetadataResponse response_;
   std::vector<MetadataResponse::MetadataResponseBroker> brokers_;
   std::vector<Topic> topics_;

@@ -50,7 +50,6 @@ class MetadataAnswerTest : public testing::Test {
     static constexpr AccessPolicy kPolicy{in_handler(Operation::describe, ResourceType::topic), listed(ResourceType::topic)};
     const Access access(Authorizer(), *call, kPolicy);
     MetadataAnswer answer(std::move(call), *std::move(decoded), sample_view(), "cluster", access);
-    answer.unlist(unlisted_);
     if (const ErrorCode error = answer.check(); error != ErrorCode::NONE) {
       answer.fail(error);
     } else {
@@ -72,16 +71,7 @@ class MetadataAnswerTest : public testing::Test {
 
   ManualLoop loop_;
   std::vector<std::string> missing_;
-  std::set<BrokerId> unlisted_;
 };
-
-TEST_F(MetadataAnswerTest, OmitsAnUnlistedBrokerOnlyWhileItIsSuspected) {
-  std::vector<MetadataRequest::MetadataRequestTopic> none;
-  unlisted_ = {BrokerId(1), BrokerId(3)};
-  const auto answer = ask(13, of(none));
-  ASSERT_EQ(answer->response.brokers.size(), 1u);
-  EXPECT_EQ(answer->response.brokers[0].node_id, BrokerId(1));
-}
 
 TEST_F(MetadataAnswerTest, NamesOnlyBrokersThatTheListenerReaches) {
   std::vector<MetadataRequest::MetadataRequestTopic> none;

@@ -3,6 +3,9 @@
 #include "integration-tests/clients/cluster_fixture.h"
 #include "integration-tests/clients/group_member.h"
 #include "integration-tests/clients/transactional_client.h"
+#include "protocol/client/blocking_client.h"
+#include "protocol/messages/api_versions.h"
+#include "protocol/messages/fetch.h"
 
 namespace quokka::fast_failover_test {
 namespace {
@@ -145,24 +148,38 @@ TEST_F(ClientsFollowFailover, TheDocumentedConfigsLeaveAFrozenLeaderAndCoordinat
   cluster().kill_broker(victim);  // or the clients would wait for it when they close
 }
 
-TEST_F(ClientsFollowFailover, HealthyBrokersRedirectADefaultConsumerFromAFrozenLeader) {
+// Debian's librdkafka does not hang if a broker leaves the metadata, but later releases do. So a
+// raw client also checks what those would see.
+TEST_F(ClientsFollowFailover, AShortFreezeHidesNoBrokerClosesNoConnectionAndEndsNoTransaction) {
   const int victim = leader_of("t", 0);
-  const GroupMember member(bootstrap(), group_with(victim, false), "t",
-                           {{"session.timeout.ms", "45000"}});
-  {
-    KafkaProducer producer(bootstrap());
-    write_to_each(producer, "before");
-  }
-  ASSERT_TRUE(reaches(member, 1));
+  const auto consumer = make_committed_consumer(bootstrap(), group_with(victim, true), "t");
+  TransactionalClient producer(bootstrap(), "id");
+  producer.begin();
+  producer.send("t", 0, "before");
+  producer.commit();
+  ASSERT_EQ(std::unique_ptr<RdKafka::Message>(consumer->consume(client_timeout_ms))->err(), 0);
+  producer.begin();
+  producer.send_offsets(*consumer);
+  BlockingClient raw({.servers = *parse_servers(healthy_address(victim))}, [](const auto&) {});
+  BlockingConnection* const connection = raw.any_broker().value();
+  ASSERT_TRUE(raw.call<ApiVersionsResponse>(
+      connection,
+      ApiVersionsRequest{.client_software_name = "librdkafka", .client_software_version = "2.16"}));
 
   cluster().broker(victim).pause();
+  producer.send("t", 0, "during");
   ASSERT_TRUE(eventually(client_timeout_ms, [&] { return leader_of("t", 0) != victim; }));
-  KafkaProducer producer(healthy_address(victim),
-                         {{"socket.timeout.ms", "3000"}, {"enable.sparse.connections", "false"}});
-  write_to_each(producer, "after");
-  EXPECT_TRUE(eventually(client_timeout_ms, [&] { return member.values()[0].size() > 1; }));
-  EXPECT_TRUE(znodes().registration(victim));
-  cluster().kill_broker(victim);  // or the clients would wait for it when they close
+  EXPECT_FALSE(eventually_slowly(3500, [&] {
+    if (!raw.call<FetchResponse>(connection, FetchRequest())) return true;
+    const auto metadata = raw.call<MetadataResponse>(connection, MetadataRequest());
+    return !metadata || metadata->message.brokers.size() < 3;
+  }));
+  cluster().broker(victim).resume();
+  producer.send_offsets(*consumer);
+  producer.commit();
+  EXPECT_EQ(await_committed_values(bootstrap(), "t", 1, 2),
+            (std::vector<std::string>{"before", "during"}));
+  consumer->close();
 }
 
 }  // namespace

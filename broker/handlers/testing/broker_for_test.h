@@ -27,7 +27,6 @@
 #include "broker/quota/client_quotas.h"
 #include "broker/quota/replication_throttle.h"
 #include "broker/replica/replica_table.h"
-#include "broker/request/client_redirection.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/request/testing/call_for_test.h"
 #include "broker/replica/partition_rates.h"
@@ -168,7 +167,7 @@ struct BrokerForTest {
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
     services->provide(*shares, *share_states, *share_delivery);
     services->provide(*groups, *transactions, *verifier, *producer_ids);
-    services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer, redirection);
+    services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
     services->provide(balancer, links, partition_rates, tiering, tiering_gate, store_access);
     tiering_gate.on_registrations({});
     topic_creator->placer().set_tiering_gate(tiering_gate);
@@ -228,7 +227,6 @@ struct BrokerForTest {
   ReplicationThrottle leader_throttle{{ReplicaSide::leader, BrokerId(1)}, topic_configs};
   ClientQuotas quotas;
   ScratchPool scratches;
-  ClientRedirection redirection;
   std::atomic<int64_t> features_epoch{0}, broker_epoch{-1};
   std::atomic<bool> consumer_protocol_offered{true}, kafka4_offered{true};
   std::unique_ptr<LogDirectories> directories;

@@ -22,7 +22,6 @@
 #include "broker/disk/cold_read_pool.h"
 #include "broker/net/server.h"
 #include "protocol/base/mutex.h"
-#include "broker/request/client_redirection.h"
 #include "protocol/messages/api_table.h"
 
 namespace quokka::test {
@@ -62,7 +61,7 @@ inline std::string body_text(Call& call) { return std::string(text_of(call.body(
 class TestServer {
  public:
   explicit TestServer(ServerSettings settings = {}, std::function<void(CallPtr)> handle = nullptr, int loop_count = 2, ServedKeys first = {})
-      : loops(loop_count), pool(2), server(std::move(settings), kServed, {loops, pool, cold_reads, handler, registry, nullptr, &redirection}) {
+      : loops(loop_count), pool(2), server(std::move(settings), kServed, {loops, pool, cold_reads, handler, registry}) {
     handler.handle = handle ? std::move(handle) : [](CallPtr call) { call->answer(text_response(body_text(*call))); };
     ListenerSettings listener;
     listener.host = "127.0.0.1";
@@ -81,7 +80,6 @@ class TestServer {
   ColdReadPool cold_reads{pool, 2};
   Registry registry;
   RecordingHandler handler;
-  ClientRedirection redirection;
   Server server;
   uint16_t port = 0;
 };
