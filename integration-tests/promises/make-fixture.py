@@ -13,7 +13,10 @@ Writes into FOLDER, testdata/<commit of the release>, what a release promises:
   stored_state.cc, with three more files in `stopped/` and `killed/`: `broker.properties`
   (the configs that the broker needs to read them), `described.txt` (commands and what they
   printed) and `token.txt` (id and HMAC of a delegation token). Version 3 adds remote objects in
-  `remote/`, share state, group configs and the balancer's znodes.
+  `remote/`, share state, group configs and the balancer's znodes. Version 4 adds `outage/`.
+- `outage/`: three brokers in the middle of an outage, for stored_outage_test.cc. They have an ELR,
+  marker files, and a link whose source is the cluster of broker 4. `brokers.tar.gz` has the data,
+  and `link-before-promotion.json` an earlier state of the link's znode.
 
 TREE is a checkout of the release in which `make` has run. Needs confluent-kafka for Python, and
 the integration tests of this tree, built. VARIANT names the build of both trees if it is not the
@@ -36,6 +39,7 @@ from typing import Any
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
+from outage_fixture import cause_outage
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 FOR_EVER = ["retention.ms=-1"]  # the fixture is read years later
@@ -54,7 +58,7 @@ TOPICS = {
 FIRST_TIMESTAMP_MS = 1_700_000_000_000
 UPDATES = 100  # of the compacted topic, in each round
 TIMEOUT_S = 60
-FORMAT_VERSION = 3
+FORMAT_VERSION = 4
 VARIANT = os.environ.get("VARIANT", "release")
 LOG_DIRS = ["broker-1/data", "broker-1/data-2"]
 CENTURY_MS = 100 * 365 * 24 * 3600 * 1000
@@ -427,8 +431,8 @@ def begin_move(cluster: Cluster) -> None:
     cluster.tool(f"kafka-configs.sh --alter --broker 1 --add-config {MOVE_RATE}=0")
 
 
-def pack(directory: Path, archive: Path) -> None:
-    """The data of both servers, with nothing in the archive that tells of this machine or this hour
+def pack(directory: Path, parts: list[str], archive: Path) -> None:
+    """The data of the servers, with nothing in the archive that tells of this machine or this hour
     but what the servers wrote.
     """
 
@@ -443,7 +447,7 @@ def pack(directory: Path, archive: Path) -> None:
         gzip.GzipFile("", "wb", mtime=0, fileobj=file) as packed,
         tarfile.open(fileobj=packed, mode="w") as tar,
     ):
-        for data in (*LOG_DIRS, "remote", "zookeeper-1/data"):
+        for data in (*parts, "zookeeper-1/data"):
             for path in sorted((directory / data).rglob("*")):
                 entry = anonymous(tar.gettarinfo(path, str(path.relative_to(directory))))
                 content = path.read_bytes() if path.is_file() else b""
@@ -478,7 +482,7 @@ def save(cluster: Cluster, folder: Path, offset: int, token: str, *how_to_stop: 
     cluster.stop(*how_to_stop)
     if moved_bytes(cluster) == 0:
         raise ValueError("the move of segments-0 is no longer in progress")
-    pack(cluster.directory, folder / "servers.tar.gz")
+    pack(cluster.directory, [*LOG_DIRS, "remote"], folder / "servers.tar.gz")
 
 
 def write_offers(tree: Path, file: Path) -> None:
@@ -533,6 +537,13 @@ def main() -> None:
             del first, second  # their transactions are open until here
         finally:
             cluster.stop("--kill")
+    with tempfile.TemporaryDirectory() as directory:
+        outage = folder / "outage"
+        outage.mkdir(exist_ok=True)
+        link = cause_outage(tree, Path(directory), [free_port() for _ in range(5)])
+        (outage / "link-before-promotion.json").write_text(link)
+        data = [f"broker-{broker}/data" for broker in range(1, 5)]
+        pack(Path(directory), data, outage / "brokers.tar.gz")
 
 
 if __name__ == "__main__":

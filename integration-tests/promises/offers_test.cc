@@ -11,6 +11,7 @@
 #include <iterator>
 #include <regex>
 #include <set>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -124,6 +125,18 @@ void add_scripts(Offers& offers) {
   }
 }
 
+// Quokka's own commands have no scripts.
+void add_commands(Offers& offers) {
+  static const std::regex option("(?:^|\n)(--[a-z.-]+(?: [<\\[][A-Za-z]+[>\\]])?)");
+  const std::string tools = program_directory() + "/quokka-tools";
+  const std::string usage = output_of({tools, "--help"});
+  std::istringstream names(usage.substr(usage.find("Tools:") + 6));
+  for (std::string name; names >> name;)
+    if (!name.starts_with("kafka-"))
+      add_matches(output_of({tools, name, "--help"}), option, "option quokka " + name + " ",
+                  offers);
+}
+
 // Runs some clients, because their metrics appear only after first use.
 void use(const std::string& bootstrap) {
   KafkaAdmin(bootstrap).create_topic_and_wait("used", 1, 1);
@@ -151,6 +164,10 @@ Offers offers_of_this_build() {
   add_metrics(cluster.page(1, "/metrics"), offers);
   add_pages(cluster.page(1, "/"), offers);
   add_scripts(offers);
+  add_commands(offers);
+  // The reference is generated from the broker's keys, and also has those that are not set here.
+  add_matches(text_of_file("docs/reference/configuration-reference.md"),
+              std::regex("\n\\| `(quokka\\.[a-z0-9.]+)`"), "documented key ", offers);
   add_matches(output_of({program_directory() + "/quokka-broker", "--help"}),
               std::regex("\\[(--[a-z]+)"), "option quokka-broker ", offers);
   return offers;

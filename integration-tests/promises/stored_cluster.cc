@@ -34,13 +34,12 @@ BrokerKeys stored_keys(const std::string& directory, const LocalCluster& cluster
 
 }  // namespace
 
-std::vector<std::string> stored_clusters() {
+std::vector<std::string> stored_clusters(const std::string& archive) {
   std::vector<std::string> found;
   std::error_code not_in_the_tree;
   for (const fs::directory_entry& entry :
        fs::recursive_directory_iterator("integration-tests/promises/testdata", not_in_the_tree))
-    if (entry.path().filename() == "servers.tar.gz")
-      found.push_back(entry.path().parent_path().string());
+    if (entry.path().filename() == archive) found.push_back(entry.path().parent_path().string());
   std::ranges::sort(found);
   return found;
 }
@@ -50,17 +49,22 @@ int fixture_format(const std::string& directory) {
   return fs::exists(file) ? std::stoi(text_of_file(file)) : 1;
 }
 
-std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory, int sasl_port) {
-  ClusterOptions options;
-  options.brokers = 1;
-  options.keys = {{"offsets.retention.minutes", "2147483647"}};  // fixtures must not expire
+std::unique_ptr<LocalCluster> unpack_cluster(const std::string& archive, ClusterOptions options) {
   options.start_brokers = false;
   auto cluster = std::make_unique<LocalCluster>(options);
   cluster->zookeeper(1).kill();
   fs::remove_all(cluster->directory() + "/zookeeper-1/data");
-  output_of({"/bin/tar", "-xzf", directory + "/servers.tar.gz", "-C", cluster->directory()});
+  output_of({"/bin/tar", "-xzf", archive, "-C", cluster->directory()});
   cluster->start_zookeeper(1);
   cluster->wait_for_zookeeper(1);
+  return cluster;
+}
+
+std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory, int sasl_port) {
+  ClusterOptions options;
+  options.brokers = 1;
+  options.keys = {{"offsets.retention.minutes", "2147483647"}};  // fixtures must not expire
+  auto cluster = unpack_cluster(directory + "/servers.tar.gz", options);
   cluster->start_broker(1, fixture_format(directory) >= 2
                                ? stored_keys(directory, *cluster, sasl_port)
                                : BrokerKeys());

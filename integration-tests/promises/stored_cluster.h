@@ -10,10 +10,13 @@
 
 namespace quokka {
 
-// The directories with a servers.tar.gz, relative to the tree.
-std::vector<std::string> stored_clusters();
+// The directories with an archive of this name, relative to the tree.
+std::vector<std::string> stored_clusters(const std::string& archive = "servers.tar.gz");
 // The version of the layout of such a directory.
 int fixture_format(const std::string& directory);
+
+// Returns a cluster with the data of the archive, in which only ZooKeeper runs.
+std::unique_ptr<LocalCluster> unpack_cluster(const std::string& archive, ClusterOptions options);
 
 // A ZooKeeper server and a broker, both with the number 1, on a copy of such a directory. Returns
 // when the broker is ready. From format 2 on, the broker has the log directories data and data-2,
