@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "coord/causes/broker_causes.h"
 #include "coord/failover/witness_ring.h"
 
 namespace quokka {
@@ -41,10 +42,14 @@ Problem finding_of(BrokerId id, const Accusation& accusation, const FailoverFact
 // A failure report cannot tell a rejected login from silence, but the findings of the witness can.
 void attribute_to_authentication(BrokerId id, Accusation accusation, const Problems& found,
                                  Problem& finding) {
-  const auto failure = std::ranges::find_if(found, [&](const Problem& each) {
-    return each.kind == "authentication-fails" && each.subject == finding.subject;
-  });
-  if (failure == found.end() || accusation.evidence != Evidence::silence) return;
+  if (accusation.evidence != Evidence::silence) return;
+  auto failure = found.end();
+  for (const BrokerId witness : accusation.witnesses) {
+    failure = std::ranges::find_if(
+        found, [&](const Problem& each) { return is_failed_authentication(each, witness, id); });
+    if (failure == found.end()) break;
+  }
+  if (failure == found.end()) return;
   accusation.suspect.cause = "gets no heartbeats from " + brokers_text(accusation.witnesses) +
                              ", because authentication fails";
   finding.cause = accusation_text(id, accusation) + ".";

@@ -50,6 +50,16 @@ class FailoverFindings : public ::testing::Test {
   Problems found_;
 };
 
+TEST_F(FailoverFindings, AuthenticationExplainsASuspicionOnlyIfItFailsForEveryWitness) {
+  report(3, 1);
+  report(3, 2);
+  for (const int32_t client : {4, 1, 2}) {
+    EXPECT_THAT(only_finding().cause, HasSubstr("does not respond"));
+    found_.push_back(explain_failed_authentication(BrokerId(client), BrokerId(3), Error{}));
+  }
+  EXPECT_THAT(only_finding().cause, HasSubstr("because authentication fails"));
+}
+
 TEST_F(FailoverFindings, ASuspectIsNamedWithItsEvidenceInEveryExplanation) {
   report(3, 1, Evidence::refused);
   report(3, 2);

@@ -34,7 +34,7 @@ class SourceStreams final : public Streams {
     Streams& streams = sasl_ ? static_cast<Streams&>(*sasl_) : tcp_;
     // The timer starts here, because the constructor does not run on the loop.
     if (tokens_ && !std::exchange(is_renewing_, true)) plan_renewal();
-    if (!tokens_ || tokens_->login()->problem.empty())
+    if (!tokens_ || tokens_->login()->problem_at(scope_.loop().wall_now()).empty())
       return streams.connect(host, port, timeout, std::move(done));
     // If there is no new token, the login says why.
     scope_.on_pool(

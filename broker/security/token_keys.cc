@@ -46,7 +46,8 @@ void TokenKeys::begin_with(const TokenKeys& other) {
 Result<std::shared_ptr<const WebKeys>> TokenKeys::read() const {
   std::string text;
   if (file_.empty()) {
-    Result<std::string> page = fetch_http({source_.url, source_.tls, kTimeout});
+    const auto tls = source_.tls ? TlsContext::reloaded(source_.tls) : source_.tls;
+    Result<std::string> page = fetch_http({source_.url, tls ? *tls : source_.tls, kTimeout});
     if (!page) return page.error();
     text = *std::move(page);
   } else {

@@ -102,6 +102,11 @@ Problem explain_failed_authentication(BrokerId client, BrokerId server, const Er
           "and the identity provider or KDC. The brokers retry by themselves."};
 }
 
+bool is_failed_authentication(const Problem& problem, BrokerId client, BrokerId server) {
+  return problem.kind == "authentication-fails" && problem.subject == broker_text(server) &&
+         problem.cause.starts_with("Broker " + std::to_string(client.value) + " ");
+}
+
 std::optional<Problem> compare_clocks(BrokerId broker, int64_t ahead_ms, BrokerId reference) {
   if (std::abs(ahead_ms) < kClocksDiffer.to_millis()) return std::nullopt;
   return Problem{"clock",

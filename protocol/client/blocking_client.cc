@@ -1,6 +1,7 @@
 #include "protocol/client/blocking_client.h"
 
 #include <algorithm>
+#include <future>
 
 #include "protocol/client/port_probe.h"
 #include "protocol/messages/find_coordinator.h"
@@ -23,9 +24,10 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPo
   if (const Status reloaded = settings_.tls ? settings_.tls->reload() : Status(); !reloaded)
     warn_once("the changed certificates cannot be used: " + reloaded.error().message);
   auto connection = BlockingConnection::open(loop_, streams, std::move(settings));
-  if (connection.ok()) reached_.insert(address.str());
-  // A server whose certificate was trusted before has probably let it expire, and will get a new one.
-  if (connection.code() == ErrorCode::INVALID_CONFIG && reached_.contains(address.str())) return Error{ErrorCode::NETWORK_EXCEPTION, connection.error().message};
+  has_connected_ = has_connected_ || connection.ok();
+  // A running tool waits for a server to replace its expired certificate.
+  if (has_connected_ && connection.code() == ErrorCode::INVALID_CONFIG && connection.error().message.find("has expired") != std::string::npos)
+    return Error{ErrorCode::NETWORK_EXCEPTION, connection.error().message};
   if (!connection.ok() || sasl_streams_ || !(*connection)->serves(ApiKey::SASL_HANDSHAKE)) return connection;
   // A SASL listener responds to ApiVersions, and closes the connection at any other request.
   (*connection)->check_first_loss_with([this, address]() -> Status {
@@ -38,9 +40,15 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPo
 LoginSource login_source(const BlockingClientSettings& settings) {
   if (settings.login) return [login = std::make_shared<const SaslLogin>(*settings.login)] { return login; };
   if (!settings.tokens) return {};
-  return [tokens = settings.tokens] {
+  // The renewal has its own thread, so that a slow provider does not stop a tool whose token is still valid.
+  return [tokens = settings.tokens, renewal = std::shared_future<Status>()]() mutable {
+    const WallTime now = WaitingLoop().wall_now();
+    if (!renewal.valid() || renewal.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
+      renewal = std::async(std::launch::async, [tokens, now] { return tokens->renew(now); });
+      renewal.wait_for(std::chrono::milliseconds(200));
+    }
+    if (!tokens->login()->problem_at(now).empty()) renewal.wait();
     // If there is no new token, the login says why.
-    static_cast<void>(tokens->renew(WaitingLoop().wall_now()));
     return tokens->login();
   };
 }

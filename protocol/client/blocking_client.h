@@ -12,7 +12,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -162,7 +161,7 @@ class BlockingClient {
   std::optional<SaslStreams> sasl_streams_;  // above the plain ones, if the user logs in
   std::map<BrokerId, HostPort> addresses_;
   std::map<std::string, std::string> port_mistakes_;  // by address, from the last probes
-  std::set<std::string> reached_;                     // the addresses to which a connection has succeeded
+  bool has_connected_ = false;
   MonoTime next_probe_{};
   std::unique_ptr<BlockingConnection> bootstrap_;
   std::map<BrokerId, std::unique_ptr<BlockingConnection>> connections_;

@@ -79,6 +79,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
 
   void on_connect_failed(const Error& error) {
     ++connect_timeout.failures;
+    authentication_failure = is_authentication_error(error) ? "; the last attempt to connect failed: " + error.message : "";
     fail_all(error);
     back_off();
   }
@@ -96,6 +97,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     stream = std::move(connected);
     state = State::connected;
     connect_timeout.reset();
+    authentication_failure.clear();
     if (!was_closed_unheard) backoff.reset();
     frame.clear();
     filled = 0;
@@ -162,7 +164,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   void on_end() { lose({ErrorCode::NETWORK_EXCEPTION, name() + ": the broker closed the connection" + hint()}); }
 
   std::string hint() const {
-    if (has_heard) return "";
+    if (has_heard || stream->is_authenticated()) return "";
     return " before it answered anything; if this listener needs TLS or a login, give security.protocol in the client's settings";
   }
 
@@ -272,7 +274,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
         ++at;
         continue;
       }
-      later(std::move(at->on_answer), Error{ErrorCode::REQUEST_TIMED_OUT, name() + ": not sent within the time allowed"});
+      later(std::move(at->on_answer), Error{ErrorCode::REQUEST_TIMED_OUT, name() + ": not sent within the time allowed" + authentication_failure});
       at = waiting.erase(at);
     }
     std::optional<MonoTime> next;
@@ -294,6 +296,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   std::unique_ptr<Stream> stream;
   bool writing = false;
   bool has_heard = false;  // anything on this connection
+  std::string authentication_failure;  // explains the timeouts during the next attempt, which may wait for the same KDC
   bool was_closed_unheard = false;  // the last connection ended before its first response
   int32_t next_correlation = 0;
   std::deque<Pending> waiting;

@@ -17,10 +17,8 @@ constexpr char kNotASaslResponse[] =
 }  // namespace
 
 Error SaslIdentity::no_credential(const HostPort& server, const std::string& cause) const {
-  if (!has_authenticated)
-    return {ErrorCode::SASL_AUTHENTICATION_FAILED, server.str() + ": " + cause};
-  return {ErrorCode::NETWORK_EXCEPTION,
-          server.str() + ": " + std::string(kCredentialNotRenewed) + ": " + cause};
+  return {has_authenticated ? ErrorCode::NETWORK_EXCEPTION : ErrorCode::SASL_AUTHENTICATION_FAILED,
+          server.str() + ": " + std::string(kNoCredential) + ": " + cause};
 }
 
 SaslStream::SaslStream(std::unique_ptr<Stream> inner, Loop& loop,
@@ -77,7 +75,7 @@ void SaslStream::write_next() {
     return write_inner(std::array{conversation_->request()}, false);
   }
   if (!on_written_) return;
-  // The old session serves requests while a ticket is being fetched, or its issuer is down.
+  // The old session serves requests while the pool fetches a ticket, or the issuer is down.
   if (loop.now() < usable_until_) return write_inner(pieces_, true);
   if (!is_fetching_credential_) timer_.call_at(renew_at_, [this] { advance(); });
 }
@@ -111,6 +109,8 @@ void SaslStream::on_read(const Result<size_t>& count) {
 
 void SaslStream::fetch_credential() {
   const std::shared_ptr<const SaslLogin> login = identity_->login();
+  if (std::string problem = login->problem_at(scope_.loop().wall_now()); !problem.empty())
+    return on_credential(login->mechanism, invalid_config(std::move(problem)));
   if (!identity_->tickets || !login->waits())
     return on_credential(login->mechanism, begin_login(*login, server_.host));
   is_fetching_credential_ = true;

@@ -18,7 +18,8 @@ SaslStreams::SaslStreams(Streams& inner, Loop& loop, LoginSource login, std::str
 void SaslStreams::connect(const std::string& host, uint16_t port, Duration timeout,
                           Function<void(Result<std::unique_ptr<Stream>>)> done) {
   const HostPort server{host, port};
-  if (const std::string problem = identity_->login()->problem; !problem.empty())
+  const std::string problem = identity_->login()->problem_at(scope_.loop().wall_now());
+  if (!problem.empty())
     return scope_.post([error = identity_->no_credential(server, problem),
                         done = std::move(done)]() mutable { done(std::move(error)); });
   auto on_connected = [this, server, deadline = scope_.loop().now() + timeout,

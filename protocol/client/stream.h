@@ -24,6 +24,8 @@ class Stream {
   virtual void read_some(MutableBytes into, Function<void(Result<size_t>)> done) = 0;
   // Writes all of `pieces` in order; they stay valid until `done`. One write at a time.
   virtual void write(std::span<const Bytes> pieces, Function<void(Status)> done) = 0;
+  // True if the peer has accepted a SASL credential on this stream.
+  virtual bool is_authenticated() const { return false; }
 };
 
 // The end of the error message of Streams::connect if the host is up, but nothing listens on the port.

@@ -33,9 +33,11 @@ std::string form_text(std::string_view text) {
   return coded;
 }
 
-std::shared_ptr<const SaslLogin> login_with(std::string token, std::string problem) {
-  return std::make_shared<const SaslLogin>(SaslLogin{
-      std::string(kOauthBearer), "", std::move(token), false, std::move(problem), nullptr});
+std::shared_ptr<const SaslLogin> login_with(std::string token, std::string problem,
+                                            WallTime expires = {}) {
+  return std::make_shared<const SaslLogin>(SaslLogin{std::string(kOauthBearer), "",
+                                                     std::move(token), false, std::move(problem),
+                                                     nullptr, expires});
 }
 
 // Returns the `exp` claim of a JWT (RFC 7519). Validating the token is left to the broker.
@@ -179,7 +181,7 @@ Result<TokenLogin::Token> TokenLogin::get_token() const {
 
 void TokenLogin::drop_expired_token(WallTime now) {
   if (expires_ <= now && !last_failure_.empty())
-    login_.set(login_with("", "there is no valid token: " + last_failure_));
+    login_.set(login_with("", "cannot get a token from " + last_failure_));
 }
 
 Status TokenLogin::renew(WallTime now) {
@@ -196,11 +198,13 @@ Status TokenLogin::renew(WallTime now) {
   MutexLock lock(mutex_);
   is_renewing_ = false;
   if (token) {
+    // From now on the caller retries, and reports each failure without delay.
+    retry_time_max_ = {};
     expires_ = token->expires;
     due_ = WallTime{now.ms + (token->expires.ms - now.ms) * kUsedPercent / 100};
     backoff_.reset();
     last_failure_.clear();
-    login_.set(login_with(std::move(token->text), ""));
+    login_.set(login_with(std::move(token->text), "", expires_));
     return {};
   }
   // An unresponsive provider takes longer than the backoff, which therefore begins only now.

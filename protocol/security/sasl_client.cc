@@ -85,7 +85,6 @@ std::unique_ptr<SaslClient> make_sasl_client(const SaslLogin& login) {
 }
 
 Result<std::unique_ptr<SaslClient>> begin_login(const SaslLogin& login, const std::string& host) {
-  if (!login.problem.empty()) return Error{ErrorCode::SASL_AUTHENTICATION_FAILED, login.problem};
   if (login.kerberos) return KerberosClient::begin(*login.kerberos, host);
   return make_sasl_client(login);
 }

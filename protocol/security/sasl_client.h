@@ -8,6 +8,7 @@
 
 #include "protocol/base/bytes.h"
 #include "protocol/base/result.h"
+#include "protocol/base/time.h"
 
 namespace quokka {
 
@@ -34,6 +35,13 @@ struct SaslLogin {
   std::string problem = {};  // why this credential cannot be used at the moment
   // Set only for GSSAPI, which has no user and password.
   std::shared_ptr<const KerberosLogin> kerberos = nullptr;
+  WallTime expires{INT64_MAX};  // of an OAuth token
+
+  // Returns why the credential cannot be used, or "" if it can.
+  std::string problem_at(WallTime now) const {
+    if (!problem.empty() || now < expires) return problem;
+    return "the token has expired, and the identity provider has not issued a new one yet";
+  }
 
   // Returns true if begin_login() may block on the network, and so must not be called on an event
   // loop.

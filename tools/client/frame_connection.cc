@@ -30,9 +30,11 @@ void FrameConnection::send(Bytes frame, MonoTime began) {
 void FrameConnection::flush() {
   if (is_writing_ || unsent_ == 0) return;
   pieces_.clear();
+  heads_.clear();
+  heads_.reserve(unsent_);
   for (auto request = unanswered_.end() - static_cast<std::ptrdiff_t>(std::exchange(unsent_, 0));
        request != unanswered_.end(); ++request) {
-    pieces_.emplace_back(request->head);
+    pieces_.emplace_back(heads_.emplace_back(request->head));
     pieces_.push_back(request->rest);
   }
   is_writing_ = true;

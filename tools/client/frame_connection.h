@@ -95,6 +95,8 @@ class FrameConnection {
   bool is_writing_ = false;
   int32_t next_correlation_ = 0;
   std::vector<Bytes> pieces_;
+  // The write has its own copies, because an early response removes its request.
+  std::vector<std::array<uint8_t, kHeadBytes>> heads_;
   std::vector<uint8_t> inbox_;
   // The range of inbox_ that has been received but not handled yet.
   size_t begin_ = 0, end_ = 0;

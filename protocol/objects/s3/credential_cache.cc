@@ -1,6 +1,7 @@
 #include "protocol/objects/s3/credential_cache.h"
 
 #include <algorithm>
+#include <chrono>
 
 namespace quokka {
 namespace {
@@ -17,12 +18,16 @@ Result<AwsKeys> AwsKeyCache::keys(WallTime now) {
     const MutexLock lock(mutex_);
     if (has_valid_keys(now) && now < renew_at_) return cached_->keys;
     if (failure_ && !has_valid_keys(now) && is_backing_off(now)) return *failure_;
+    // One caller at a time tries a source that has failed.
+    retry_at_ = {now.ms + backoff_.cap.to_millis()};
     renew_at_ = {now.ms + kRenewRetryMs};
   }
+  const auto began = std::chrono::steady_clock::now();
   const Result<ExpiringKeys> fetched = fetch_();
   const MutexLock lock(mutex_);
   if (!fetched && !has_valid_keys(now)) {
     failure_ = fetched.error();
+    now.ms += (std::chrono::steady_clock::now() - began) / std::chrono::milliseconds(1);
     retry_at_ = {now.ms + backoff_.next_delay().to_millis()};
     return *failure_;
   }
@@ -45,7 +50,7 @@ void AwsKeyCache::discard() {
 
 // The backoff also ends if the clock has been set back.
 bool AwsKeyCache::is_backing_off(WallTime now) const {
-  return now < retry_at_ && retry_at_.ms - now.ms <= backoff_.cap.to_millis();
+  return now < retry_at_ && retry_at_.ms - now.ms <= kRereadMs;
 }
 
 bool AwsKeyCache::has_valid_keys(WallTime now) const {
