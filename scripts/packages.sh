@@ -1,4 +1,5 @@
-# Sourced by quickstart.sh and check.sh: which Debian packages are needed, and how they are installed.
+# quickstart.sh and check.sh source this file. It checks for the programs and libraries that they
+# need. Where there is apt, it installs the missing ones. Elsewhere it names them.
 # shellcheck shell=bash
 
 # Set by the caller for messages.
@@ -9,78 +10,235 @@ fail() {
   exit 1
 }
 
-debian_release() {
-  local id="" version=""
-  if [ -r /etc/os-release ]; then
-    # shellcheck disable=SC1091
-    id=$(. /etc/os-release && echo "${ID:-}")
-    # shellcheck disable=SC1091
-    version=$(. /etc/os-release && echo "${VERSION_ID:-}")
+has_program() {  # any of these names...
+  command -v "$@" > /dev/null
+}
+
+# shellcheck disable=SC2086
+preprocesses() { g++ -std=c++20 ${CPPFLAGS:-} -E -x c++ - > /dev/null 2>&1; }
+
+has_header() {  # all of these headers...
+  printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$@" | preprocesses
+}
+
+has_boost() {
+  # shellcheck disable=SC2086
+  printf '#include <boost/version.hpp>\n#if BOOST_VERSION < 108100\n#error\n#endif\n' |
+    preprocesses &&
+    g++ -shared ${LDFLAGS:-} -lboost_json -lboost_program_options -o /dev/null 2> /dev/null
+}
+
+has_java() { has_program java || [ -x "${JAVA_HOME:-/nonexistent}/bin/java" ]; }
+has_zookeeper() { [ -r "${ZOOKEEPER_JAR:-/usr/share/java/zookeeper.jar}" ]; }
+has_file() { compgen -G "$1" > /dev/null; }
+has_sasl_gssapi() { has_file '/usr/lib*/*/sasl2/libgssapi*' || has_file '/usr/lib*/sasl2/libgss*'; }
+has_venv() { python3 -c 'import ensurepip' 2> /dev/null; }
+
+clang_of_build() { MAKEFLAGS="" make -s print-clang 2> /dev/null; }
+has_clang() { [ -n "$(clang_of_build)" ]; }
+has_symbolizer() {
+  [ -x "$("$(clang_of_build)" -print-resource-dir)/../../../bin/llvm-symbolizer" ]
+}
+has_sanitizers() {
+  "$(clang_of_build)" -fsanitize=address -x c++ - -o /dev/null <<< 'int main() {}' 2> /dev/null
+}
+
+# Each of the next functions prints a table of needs:
+#
+#   need := name '|' command that checks for it ('|' apt's packages for it)+
+#
+# The first set of packages that apt offers is installed. A name that ends with '?' is optional.
+compiler_needs() {
+  echo "g++|has_program g++|g++
+make|has_program make|make"
+}
+
+quick_compiler_needs() { echo "clang 19, for a quicker build?|has_program clang++-19|clang-19"; }
+
+library_needs() {
+  local version boost=""
+  # Debian 12's default Boost is too old, so the packages are named with their versions.
+  for version in 81 $(apt-cache pkgnames libboost-json1 2> /dev/null |
+    sed -nE 's/^libboost-json1\.([0-9]+)-dev$/\1/p' | sort -n); do
+    ((version >= 81)) || continue
+    boost+="|$(echo libboost{,-program-options,-json}"1.$version-dev")"
+  done
+  echo "Boost 1.81 or newer, with JSON and Program_options|has_boost$boost
+ZooKeeper's C client|has_header zookeeper/zookeeper.h|libzookeeper-mt-dev
+ISA-L|has_header isa-l/crc.h|libisal-dev
+zlib|has_header zlib.h|zlib1g-dev
+Snappy|has_header snappy.h|libsnappy-dev
+LZ4|has_header lz4hc.h|liblz4-dev
+Zstandard|has_header zstd.h|libzstd-dev
+spdlog|has_header spdlog/spdlog.h|libspdlog-dev
+fmt|has_header fmt/format.h|libfmt-dev
+xxHash|has_header xxhash.h|libxxhash-dev
+libcurl|has_header curl/curl.h|libcurl4-openssl-dev
+PCRE2|has_header pcre2.h|libpcre2-dev
+OpenSSL 3|has_header openssl/core_names.h|libssl-dev
+MIT Kerberos|has_header gssapi/gssapi_ext.h krb5/krb5.h|libkrb5-dev
+RE2|has_header re2/re2.h|libre2-dev
+pugixml|has_header pugixml.hpp|libpugixml-dev"
+}
+
+# These run a ZooKeeper server and a first client.
+run_needs() {
+  echo "Java|has_java|default-jre-headless
+the ZooKeeper server, or ZOOKEEPER_JAR|has_zookeeper|zookeeper
+kcat|has_program kcat|kcat
+ps|has_program ps|procps"
+}
+
+test_needs() {
+  echo "clang|has_clang|clang
+Java at /usr/bin/java|has_file /usr/bin/java|default-jre-headless
+ZooKeeper at /usr/share/java/zookeeper.jar|has_file /usr/share/java/zookeeper.jar|zookeeper
+GoogleTest|has_header gtest/gtest.h gmock/gmock.h|libgtest-dev libgmock-dev
+librdkafka|has_header librdkafka/rdkafkacpp.h|librdkafka-dev
+Google Benchmark, for make bench?|has_header benchmark/benchmark.h|libbenchmark-dev
+a Kerberos KDC|has_file /usr/sbin/krb5kdc|krb5-kdc
+kadmin.local|has_file /usr/sbin/kadmin.local|krb5-admin-server
+kinit|has_program kinit|krb5-user
+the GSSAPI plugin of Cyrus SASL|has_sasl_gssapi|libsasl2-modules-gssapi-mit
+openssl|has_program openssl|openssl
+Python 3|has_program python3|python3
+git|has_program git|git
+ChromeDriver, for the tests of the dashboard?|has_program chromedriver|chromium-driver
+ccache?|has_program ccache|ccache
+mold, for quicker links?|has_program mold|mold"
+}
+
+sanitizer_needs() {
+  local clang
+  clang=$("$(clang_of_build)" -dumpversion)
+  echo "clang's sanitizers|has_sanitizers|libclang-rt-${clang%%.*}-dev
+llvm-symbolizer|has_symbolizer|llvm-${clang%%.*}"
+}
+
+linter_needs() {
+  local tool
+  for tool in clang-format clang-tidy; do
+    echo "$tool-14 or $tool-19|has_program $tool-14 $tool-19|$tool-14|$tool-19"
+  done
+  echo "Python's venv|has_venv|python3-venv
+ShellCheck|has_program shellcheck|shellcheck"
+}
+
+kafka_needs() { echo "Maven, for Apache Kafka's jars|has_program mvn|maven"; }
+packaging_needs() { echo "dpkg-shlibdeps|has_program dpkg-shlibdeps|dpkg-dev"; }
+
+client_needs() {
+  echo "javac|has_program javac|default-jdk-headless
+Python's venv|has_venv|python3-venv"
+}
+
+unmet_needs() {  # tables...
+  local table name check packages words
+  for table in "$@"; do
+    while IFS='|' read -r name check packages; do
+      read -r -a words <<< "$check"
+      "${words[@]}" < /dev/null || echo "$name|$packages"
+    done < <("$table")
+  done
+}
+
+as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
+
+can_use_apt() {
+  has_program apt-get && { [ "$(id -u)" -eq 0 ] || has_program sudo; }
+}
+
+update_apt() {
+  [ -z "${apt_is_updated:-}" ] || return 0
+  apt_is_updated=1
+  echo "$PROGRAM: updating apt's package lists, to install what is missing"
+  as_root apt-get update -q > /dev/null || echo "$PROGRAM: apt-get update failed" >&2
+}
+
+# Reads unmet needs, and prints the first set of packages of each that apt offers.
+offered_packages() {
+  local needs offered sets packages package
+  needs=$(cut -d '|' -f 2-)
+  [ -n "$needs" ] || return 0
+  # shellcheck disable=SC2086
+  offered=$(LC_ALL=C apt-cache policy ${needs//|/ } |
+    awk -F: '/^[^ ]/ { name = $1 } /^  Candidate: [^(]/ { printf " %s ", name }')
+  while IFS='|' read -r -a sets; do
+    for packages in "${sets[@]}"; do
+      for package in $packages; do [[ $offered == *" $package "* ]] || continue 2; done
+      echo "$packages"
+      break
+    done
+  done <<< "$needs"
+}
+
+# Nothing that is installed is removed. Returns false if the installation fails.
+install_packages() {
+  local plan removed
+  [ $# -gt 0 ] || return 0
+  update_apt
+  echo "$PROGRAM: installing $*"
+  if ! plan=$(apt-get install --simulate --no-install-recommends "$@" 2>&1); then
+    echo "$plan" >&2
+    return 1
   fi
-  case "$id:$version" in
-    debian:12 | debian:13) echo "$version" ;;
-    *) fail "this script installs packages on Debian 12 and 13 only (this is '${id:-unknown} ${version}'). Install the libraries named in scripts/packages.sh yourself and run 'make'." ;;
-  esac
-}
-
-# Boost 1.81 or newer: Debian 12's default, 1.74, lacks what is needed.
-boost_packages() {
-  if [ "$1" = 12 ]; then
-    echo libboost1.81-dev libboost-program-options1.81-dev libboost-json1.81-dev
-  else
-    echo libboost-dev libboost-program-options-dev libboost-json-dev
+  removed=$(sed -n 's/^Remv \([^ ]*\).*/\1/p' <<< "$plan" | xargs)
+  if [ -n "$removed" ]; then
+    echo "$PROGRAM: that would remove packages of yours. If you can do without them, run this as" \
+      "root and try again: apt-get remove $removed" >&2
+    return 1
   fi
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@" \
+    > /dev/null
 }
 
-build_packages() {
-  # shellcheck disable=SC2046
-  echo g++ make pkg-config $(boost_packages "$1") libzookeeper-mt-dev libisal-dev zlib1g-dev libsnappy-dev liblz4-dev libzstd-dev \
-    libspdlog-dev libfmt-dev libxxhash-dev libcurl4-openssl-dev libpcre2-dev libssl-dev libkrb5-dev \
-    libre2-dev libpugixml-dev
+# Installs the unmet needs of the tables, and exits if a required one is still missing. The checks
+# for headers use g++, so compiler_needs must be provided first.
+provide() {  # tables...
+  local unmet required selection
+  unmet=$(unmet_needs "$@")
+  [ -n "$unmet" ] || return 0
+  if can_use_apt; then
+    # An optional need alone is no reason to ask for a password, unless apt has no lists yet.
+    if grep -qvF '?|' <<< "$unmet" || ! has_file '/var/lib/apt/lists/*Packages*'; then
+      update_apt
+    fi
+    unmet=$(unmet_needs "$@")
+    # The packages of optional needs are installed separately, so that they cannot block the others.
+    for selection in -vF -F; do
+      # shellcheck disable=SC2046
+      install_packages $(grep $selection '?|' <<< "$unmet" | offered_packages) || true
+    done
+    unmet=$(unmet_needs "$@")
+  fi
+  sed -n "s/^\([^|]*\)?|.*/$PROGRAM: going on without \1/p" <<< "$unmet"
+  required=$(sed -E '/^[^|]*\?\|/d; s/^([^|]*)\|([^|]*).*/  \1 (on Debian: \2)/' <<< "$unmet")
+  [ -z "$required" ] || fail "these programs, or libraries with their headers, are missing:
+$required
+Install them, from source if your distribution lacks them, and run this again. CPPFLAGS and LDFLAGS
+can name other directories."
 }
-
-# What runs a ZooKeeper server and a first client.
-run_packages() { echo zookeeper default-jre-headless kcat procps; }
-
-test_packages() {
-  local clang="clang"
-  [ "$1" = 12 ] && clang="clang-14 libclang-rt-14-dev"
-  [ "$1" = 13 ] && clang="clang libclang-rt-19-dev"
-  # A realm of Kerberos with its tools, and what librdkafka logs in to it with.
-  local kerberos="krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit"
-  echo libgtest-dev libgmock-dev librdkafka-dev libbenchmark-dev "$kerberos" "$clang" python3 git chromium-driver ccache mold
-}
-
-# What check.sh --all needs besides: linters, the Debian package's tools, and Maven for Apache Kafka's jars.
-full_check_packages() {
-  local version=14
-  [ "$1" = 13 ] && version=19
-  echo clang-format-$version clang-tidy-$version python3-venv shellcheck dpkg-dev maven
-}
-
-# What check.sh --long needs besides: the compiler of the queue tests' Java client.
-long_check_packages() { echo default-jdk-headless; }
 
 # For tidy.sh, which names them if they are missing. Debian 12 has no ruff.
 install_python_tools() {
   local tools=build/python-tools
   if [ -x $tools/bin/ruff ] && [ -x $tools/bin/mypy ]; then return; fi
-  { python3 -m venv $tools && $tools/bin/pip install -q ruff==0.17.8 mypy==2.5.0; } || echo "$PROGRAM: ruff and mypy cannot be installed" >&2
+  { python3 -m venv $tools && $tools/bin/pip install -q ruff==0.17.8 mypy==2.5.0; } ||
+    echo "$PROGRAM: ruff and mypy cannot be installed" >&2
 }
 
 # Unpacks Debian's Prometheus for integration-tests/alerts/. Installing the package would also start
 # a service that listens on all interfaces. The programs need no other package.
 unpack_prometheus() {
-  local target=build/prometheus work as_root=()
-  if [ -x $target/prometheus ]; then return; fi
-  [ "$(id -u)" -eq 0 ] || as_root=(sudo)
+  local target=build/prometheus work
+  if [ -x $target/prometheus ] || ! has_program apt-get; then return; fi
   mkdir -p build
   work=$(mktemp -d build/prometheus-XXXXXX)
   # The first download fails if apt's package lists are missing or outdated.
   if ! (
     cd "$work" &&
       { apt-get download prometheus ||
-        { "${as_root[@]}" apt-get update && apt-get download prometheus; }; } &&
+        { as_root apt-get update && apt-get download prometheus; }; } &&
       dpkg-deb -x prometheus_*.deb . && mv -T usr/bin ../prometheus
   ) > "$work/log" 2>&1; then
     echo "$PROGRAM: Prometheus cannot be unpacked into $target: $(tail -n 3 "$work/log")" >&2
@@ -108,36 +266,4 @@ install_from_conda_forge() {  # folder, package, version
 # Installs the S3 server of integration-tests/tiering/ and the benchmarks.
 install_seaweedfs() {
   install_from_conda_forge seaweedfs seaweedfs 4.18 || echo "$PROGRAM: the S3 tests are skipped" >&2
-}
-
-missing_packages() {
-  local package
-  for package in "$@"; do
-    dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null | grep -qx installed || echo "$package"
-  done
-}
-
-# Installs those of the named packages that are missing, as root or with sudo. Nothing that is installed is replaced or removed.
-install_packages() {
-  local missing as_root=() plan removed
-  mapfile -t missing < <(missing_packages "$@")
-  [ "${#missing[@]}" -eq 0 ] && return
-  if [ "$(id -u)" -ne 0 ]; then
-    command -v sudo > /dev/null || fail "these packages are missing, and there is no sudo to install them; as root: apt-get install ${missing[*]}"
-    as_root=(sudo)
-  fi
-  echo "$PROGRAM: installing ${#missing[@]} Debian packages: ${missing[*]}"
-  "${as_root[@]}" apt-get update -q > /dev/null || fail "apt-get update failed: is there a network?"
-  plan=$(apt-get install --simulate --no-install-recommends "${missing[@]}" 2>&1) || {
-    echo "$plan" >&2
-    fail "these packages cannot be installed together with what is there"
-  }
-  removed=$(sed -n 's/^Remv \([^ ]*\).*/\1/p' <<< "$plan" | tr '\n' ' ')
-  if [ -n "$removed" ]; then
-    fail "installing ${missing[*]} would remove these packages of yours: ${removed}
-If you can do without them (Debian 12 has Boost 1.74 or 1.81 for development, not both), remove them and run this again:
-  ${as_root[*]} apt-get remove ${removed}"
-  fi
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${missing[@]}" > /dev/null ||
-    fail "installing packages failed"
 }

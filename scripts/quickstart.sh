@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # USAGE: quickstart.sh [OPTION VALUE ...]
 #
-# Takes a bare Debian 12 or 13 to a running cluster. It installs missing packages (as root or with
-# sudo), builds Quokka unless it is already built or installed, and starts three ZooKeeper servers
-# and three brokers. Then it produces 100 records and consumes them. It is safe to run again.
+# Takes a bare machine to a running cluster. Where there is apt, it installs missing packages (as
+# root or with sudo), and elsewhere it names them. It builds Quokka unless it is already built or
+# installed, and starts three ZooKeeper servers and three brokers. Then it produces 100 records and
+# consumes them. It is safe to run again.
 #
 # The options are those of cluster-start.sh, such as --broker-port P and --zookeeper-port P.
 set -euo pipefail
@@ -43,9 +44,6 @@ build() {
   if [ -t 1 ]; then printf '\r\e[K'; fi
 }
 
-release=$(debian_release)
-# shellcheck disable=SC2046
-install_packages $(run_packages)
 if is_built; then
   echo "$PROGRAM: using the programs in build/release"
 elif [ ! -e build/release/quokka-broker ] && installed=$(command -v quokka-broker); then
@@ -53,11 +51,12 @@ elif [ ! -e build/release/quokka-broker ] && installed=$(command -v quokka-broke
   export QUOKKA_BIN
   echo "$PROGRAM: using $installed, which is installed; 'make -j2' would build this tree"
 else
-  # shellcheck disable=SC2046
-  install_packages $(build_packages "$release")
-  echo "$PROGRAM: building a release (a few minutes the first time)"
+  provide compiler_needs quick_compiler_needs
+  provide library_needs run_needs
+  echo "$PROGRAM: building Quokka, which takes 4 to 8 minutes on two cores the first time"
   build
 fi
+provide run_needs
 
 started=$(scripts/cluster-start.sh "$@")
 bootstrap=$(sed -n 's/^Bootstrap servers: *//p' <<< "$started")

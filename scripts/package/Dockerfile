@@ -4,7 +4,7 @@ ARG DEBIAN=debian:12
 FROM $DEBIAN AS build
 WORKDIR /source
 COPY scripts/packages.sh scripts/
-RUN bash -c '. scripts/packages.sh && install_packages dpkg-dev $(build_packages "$(debian_release)") $(run_packages)'
+RUN bash -c '. scripts/packages.sh && provide compiler_needs && provide library_needs run_needs packaging_needs'
 COPY . .
 # The build context has no .git, so the commit is an argument.
 ARG VERSION
