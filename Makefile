@@ -1,14 +1,45 @@
-# Quokka's build is this one non-recursive Makefile. Each VARIANT is built in build/VARIANT:
+# Quokka's build is this one non-recursive Makefile. `make help` prints the lines that begin with ##.
 #
-#   release   the default and the quick start's build, which saves time on the code that is not hot
-#   shipped   optimized throughout, hardened and with line tables, for packages and benchmarks. Its
-#             broker is optimized with a profile, which needs ZooKeeper. PGO=0 builds it without.
-#   debug     the quickest build; gdb is the same with variables for a debugger
-#   asan tsan guards   for tests
-#
-#   all shipped unit-test integration-test install-test mixed-test short-mixed-test scale-test queue-test
-#   faults simulation real-stores-test compare-simulations broken-guards check tidy clang-tidy-all format
-#   compile_commands.json asan tsan thread-safety fuzz bench bench-programs install deb tar clean
+## usage: make -j2 [VARIANT=release] [TARGET...]
+##
+## Each VARIANT is built in build/VARIANT:
+##   release               the default and the quick start's build; optimizes only the hot code
+##   shipped               for production and benchmarks; needs ZooKeeper, unless PGO=0
+##   debug gdb             the quickest build, and the same with variables for a debugger
+##   asan tsan guards      for tests
+##
+## Build and install:
+##   all                   quokka-broker and quokka-tools; this is the default
+##   shipped               the same with VARIANT=shipped
+##   install               installs the programs, scripts and manual below PREFIX
+##   deb tar               the Debian package, and the archive
+##   clean                 removes build/
+##
+## Test:
+##   check                 scripts/check.sh without installing packages
+##   unit-test             all unit tests, or those of one folder with ROOM=broker/log
+##   integration-test      clients and tools against real brokers; GTEST_FILTER selects tests
+##   asan tsan             the unit tests under sanitizers
+##   fuzz                  each fuzzer for FUZZ_SECONDS
+##   simulation            simulated clusters, for example with SEEDS=1-100
+##   compare-simulations   checks that a seed gives the same run with clang and g++
+##   faults                the fault table, or some of it with ROWS=F1,F8
+##   broken-guards         checks that the tests fail without each guard, or those in GUARDS
+##   install-test          `make install` and both packages
+##   short-install-test    only `make install`, with any VARIANT
+##   mixed-test            clusters with Apache Kafka; needs Maven
+##   short-mixed-test      a few of those, with any VARIANT
+##   queue-test            the clients and tools of Kafka 4
+##   s3-test               tiered storage on SeaweedFS
+##   real-stores-test      tiered storage on MinIO and Ceph
+##   scale-test            300 brokers with 60,000 partitions
+##   bench bench-programs  runs the benchmarks, or only builds them
+##
+## Lint:
+##   format tidy           formats the code, and runs the linters on what has changed
+##   clang-tidy-all        runs clang-tidy also on the files that have passed before
+##   thread-safety         clang's analysis of locks
+##   compile_commands.json for clangd and other editors
 #
 # Sources are found by their folder and name: x_test.cc is a unit test of its folder, x_fuzz.cc a
 # libFuzzer target, x_bench.cc a benchmark and main.cc a program. All other sources go into the
@@ -22,7 +53,11 @@ ifeq ($(filter 0 1,$(PGO)),)
   $(error PGO is 0 or 1; not '$(PGO)')
 endif
 PREFIX ?= /usr/local
-CLANGXX ?= $(firstword $(notdir $(wildcard /usr/bin/clang++ /usr/bin/clang++-19 /usr/bin/clang++-16 /usr/bin/clang++-14)))
+# Version 19 is the one that CI uses. It needs a sixth less time than version 14.
+ifndef CLANGXX
+  CLANGXX := $(notdir $(firstword $(foreach name,clang++-19 clang++ clang++-18 clang++-16 clang++-14, \
+    $(shell command -v $(name)))))
+endif
 CCACHE ?= $(shell command -v ccache)
 FUZZ_SECONDS ?= 60
 FUZZ_SEED ?= 1
@@ -36,9 +71,11 @@ DEFINES := -I. -DBOOST_ASIO_NO_DEPRECATED -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXT
 LANGUAGE_FLAGS := -std=c++20 -pthread
 FLAGS :=
 LINK_FLAGS := -Wl,--build-id
-WARNINGS := -Wall -Wextra -Wconversion -Wshadow
+# clang 19's -Wshadow reports each capture of a structured binding under its own name.
+WARNINGS := -Wall -Wextra -Wconversion $(if $(filter shipped guards,$(VARIANT)),-Wshadow)
 ifeq ($(WERROR),1)
-  WARNINGS += $(if $(filter release shipped,$(VARIANT)),-Werror)
+  # A new warning of another clang version must not fail a user's check.sh.
+  WARNINGS += $(if $(filter release shipped debug-clang++-19,$(VARIANT) $(VARIANT)-$(CLANGXX)),-Werror)
 else ifeq ($(VARIANT),release)
   # The analyses behind g++'s warnings would lengthen the quick start.
   WARNINGS :=
@@ -47,8 +84,16 @@ LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy 
 
 # Tests are compiled without optimization, which halves their build time.
 TEST_CXXFLAGS :=
-ifneq ($(filter release shipped guards,$(VARIANT)),)
-  # `guards` is the release build with the switches of protocol/base/guard.h.
+# clang 19 reports a deprecated call inside std::stable_sort of libstdc++ 12.
+CLANG_FLAGS := -fpch-instantiate-templates -Wno-sign-conversion -Wno-unused-lambda-capture \
+  -Wno-missing-field-initializers -Wno-deprecated-declarations
+# g++ needs longer for the release build, but is used if there is no clang, or with CXX=g++.
+CXX := $(or $(CLANGXX),g++)
+ifeq ($(VARIANT) $(findstring clang,$(CXX)),release clang)
+  FLAGS += -O2 -gdwarf-4 -gline-tables-only $(CLANG_FLAGS)
+  TEST_CXXFLAGS := -O0
+else ifneq ($(filter release shipped guards,$(VARIANT)),)
+  # `guards` is an optimized build with the switches of protocol/base/guard.h.
   CXX := g++
   DEFINES += $(if $(filter guards,$(VARIANT)),-DQUOKKA_GUARD_SWITCHES)
   # These warnings have false positives: in std::variant with g++ 14, and in std::string with g++ 12
@@ -76,8 +121,8 @@ else ifeq ($(VARIANT),asan)
   # locks.
   CXX := $(CLANGXX)
   DEFINES += -DQUOKKA_SANITIZED -DQUOKKA_GUARD_SWITCHES
-  FLAGS += -O0 -g1 -fpch-instantiate-templates -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=undefined \
-    -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
+  FLAGS += -O0 -g1 $(CLANG_FLAGS) -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=undefined \
+    -Wthread-safety -Werror=thread-safety
   # UBSan's checks in the templates of libraries would double the size of the programs. The
   # assertions of libstdc++ detect misuse of its containers instead, and ASan covers all code.
   DEFINES += -D_GLIBCXX_ASSERTIONS
@@ -89,12 +134,13 @@ else ifneq ($(filter debug gdb,$(VARIANT)),)
   # clang, no optimization and no sanitizers. -fstandalone-debug describes libstdc++'s types too.
   CXX := $(CLANGXX)
   FLAGS += -O0 $(if $(filter gdb,$(VARIANT)),-g -fstandalone-debug,-g1)
-  FLAGS += -fpch-instantiate-templates -Wno-sign-conversion -Wno-unused-lambda-capture -Wthread-safety -Werror=thread-safety
-  TEST_CXXFLAGS := -Wno-thread-safety
+  FLAGS += $(CLANG_FLAGS) -Wthread-safety -Werror=thread-safety
+  # GoogleTest names the line of a failure by itself.
+  TEST_CXXFLAGS := -Wno-thread-safety $(if $(filter debug,$(VARIANT)),-g0)
 else ifeq ($(VARIANT),tsan)
   CXX := $(CLANGXX)
   DEFINES += -DQUOKKA_SANITIZED
-  FLAGS += -O0 -g1 -fpch-instantiate-templates -fsanitize=thread -Wno-sign-conversion -Wno-unused-lambda-capture
+  FLAGS += -O0 -g1 $(CLANG_FLAGS) -fsanitize=thread
 else
   $(error VARIANT is one of release, shipped, debug, gdb, asan, tsan, guards; not '$(VARIANT)')
 endif
@@ -112,20 +158,20 @@ UNIT_TESTS := $(filter-out integration-tests/%,$(TESTS))
 PRELOADS := $(filter integration-tests/faults/preload/%,$(SOURCES))
 LIBRARY_SOURCES := $(filter-out $(TESTS) $(FUZZERS) $(BENCHES) $(MAINS) $(PRELOADS),$(SOURCES))
 
-# The release build compiles the sources that handle records with -O2. All others get -O1 and no
-# line tables, which saves about a third of their compile time. The shipped build does that only
-# with the fakes and harnesses of tests.
-COLD_OPTIMIZATION := -O1 -g0 -fno-inline-functions-called-once
+# The release build compiles the sources that handle records with -O2. All others get no optimization
+# and no line tables, which halves their compile time. The shipped build reduces the optimization only
+# for the fakes and harnesses of tests.
+COLD_OPTIMIZATION := $(if $(filter release,$(VARIANT)),-O0,-O1 -fno-inline-functions-called-once) -g0
 HOT_FOLDERS := $(addprefix broker/,cleaner disk epochs fetch log metrics net peers producer quota \
   remote replica request security) $(addprefix protocol/,base client messages records wire) tools/bench \
-  tools/client coord/balance/planner
+  tools/client coord/balance/planner coord/view
 HOT := $(HOT_FOLDERS:%=%/%) $(addprefix broker/handlers/,dispatch.cc fetch.cc fetch_memory.cc produce.cc)
 
 # Up to BATCH sources of one folder are compiled as one translation unit, because most of the time
 # goes into the headers that they share. Their anonymous namespaces must therefore not repeat a
 # name. `make clean; make BATCH=1` compiles each source alone. The integration tests repeat some
 # names, and keep a batch size that separates them.
-BATCH ?= $(if $(filter integration-tests/%,$(1)),24,64)
+BATCH ?= $(if $(filter integration-tests/%,$(1)),24,80)
 empty :=
 space := $(empty) $(empty)
 # A batch is one word: a.cc|b.cc|c.cc.
@@ -160,16 +206,26 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: help s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+# The built-in rules would be tried on every header.
+.SUFFIXES:
 .DELETE_ON_ERROR:
 .SECONDEXPANSION:
 .SECONDARY:
 
 all: $(PROGRAMS)
 
-# The headers that most sources include are precompiled, once for the tests and once for the rest.
+print-clang:
+	@echo $(CLANGXX)
+
+help:
+	@sed -n 's/^## \{0,1\}//p' Makefile
+
+# The headers that most sources include are precompiled for the tests, for the rest, and in the
+# release build for the cold code, because clang rejects a header of another optimization level.
 # g++ finds x.h.gch when x.h is included, and clang takes the name of the precompiled file.
 PRECOMPILED := $(OUT)/precompiled.h.gch
+COLD_PRECOMPILED := $(OUT)/$(if $(filter release,$(VARIANT)),cold/)precompiled.h.gch
 TEST_PRECOMPILED := $(OUT)/precompiled_test.h.gch
 include_precompiled = $(if $(findstring clang,$(CXX)),-include-pch $(1),-include $(1:.gch=))
 export CCACHE_SLOPPINESS := pch_defines,time_macros
@@ -177,32 +233,64 @@ export CCACHE_SLOPPINESS := pch_defines,time_macros
 export CCACHE_PCH_EXTSUM := 1
 # A clone in another directory reuses the cached objects.
 export CCACHE_NOHASHDIR := 1
+# On a miss, ccache reads the dependency file instead of running the preprocessor as well.
+export CCACHE_DEPEND := 1
 
-$(TEST_PRECOMPILED): PRECOMPILED_FLAGS := $(TEST_CXXFLAGS)
-$(OUT)/%.h.gch: protocol/base/%.h $(OUT)/compile-flags
+# Huge pages for its heap save the compiler a tenth of its time.
+WITH_HUGE_PAGES := GLIBC_TUNABLES=glibc.malloc.hugetlb=1
+
+$(OUT)/precompiled_test.%: PRECOMPILED_FLAGS := $(TEST_CXXFLAGS)
+$(OUT)/cold/precompiled.%: PRECOMPILED_FLAGS := $(COLD_OPTIMIZATION)
+$(OUT)/%.h.gch: scripts/dev/$$(notdir $$*).h $(OUT)/compile-flags
+	$(if $(CXX),,$(error VARIANT=$(VARIANT) needs clang, which scripts/check.sh installs))
 	@mkdir -p $(@D)
 	@echo "c++   $<"
-	@$(COMPILER) $(PRECOMPILED_FLAGS) -MD -MP -MT $@ -MF $(@:.gch=.d) -x c++-header $< -o $@
+	@$(COMPILER) $(PRECOMPILED_FLAGS) $(if $(filter $(@:.h.gch=.o),$(INLINE_CODE) $(TEST_INLINE_CODE)),-fpch-codegen) \
+	  -MD -MP -MT $@ -MF $(@:.gch=.d) -x c++-header $< -o $@
 	@$(COMPILER) $(PRECOMPILED_FLAGS) -E -P -x c++-header $< | sha256sum > $@.sum
+# Without optimization, clang emits the inline functions of a precompiled header once, into these
+# objects, instead of into every batch.
+ifneq ($(findstring clang,$(CXX)),)
+INLINE_CODE := $(COLD_PRECOMPILED:.h.gch=.o)
+TEST_INLINE_CODE := $(TEST_PRECOMPILED:.h.gch=.o)
+# Some of those that nothing calls refer to functions that their library does not export.
+LINK_FLAGS += -Wl,--gc-sections
+# Optimizing this one object makes unoptimized code a quarter faster.
+$(INLINE_CODE): OPTIMIZATION := $(if $(filter release debug,$(VARIANT)),-O1)
+$(INLINE_CODE) $(TEST_INLINE_CODE): %.o: %.h.gch
+	@echo "c++   $<"
+	@$(WITH_HUGE_PAGES) $(COMPILER) -O0 $(if $(filter release debug,$(VARIANT)),-g0) $(OPTIMIZATION) -w -Qunused-arguments \
+	  -ffunction-sections -fdata-sections -c $< -o $@
+# These folders use most of the broker's large classes, and get a second layer of precompiled headers.
+BROKER_LAYER := $(addprefix broker/,balance dashboard failover fetch group/diagnosis handlers insight journal link node \
+  peers queues queues/dead_letters queues/delivery queues/diagnosis queues/handlers remote) \
+  $(addprefix integration-tests/,operator simulation simulation/link)
+$(OUT)/%.broker.gch: scripts/dev/precompiled_broker.h $(OUT)/%.h.gch
+	@echo "c++   $<"
+	@$(COMPILER) $(PRECOMPILED_FLAGS) -include-pch $(OUT)/$*.h.gch -MD -MP -MT $@ -MF $(@:.gch=.d) -x c++-header $< -o $@
+	@$(COMPILER) $(PRECOMPILED_FLAGS) -E -x c++-header $< | cat - $(OUT)/$*.h.gch.sum | sha256sum > $@.sum
+endif
+first_layer_for = $(if $(filter %_test.cc,$(1)),$(TEST_PRECOMPILED),$(if $(filter $(HOT) $(MAINS) $(BENCHES),$(1)),$(PRECOMPILED),$(COLD_PRECOMPILED)))
+precompiled_for = $(patsubst %.h.gch,%.$(if $(filter $(BROKER_LAYER:=/),$(dir $(1))),broker,h).gch,$(call first_layer_for,$(1)))
 # compile,sources,precompiled header,flags
 define compile
 	@mkdir -p $(@D)
 	@echo "c++   $(firstword $(1))$(if $(word 2,$(1)), to $(notdir $(lastword $(1))))"
-	@$(CCACHE) $(COMPILER) $(OPTIMIZATION) $(3) $(call include_precompiled,$(2)) \
-	  $(addprefix -include ,$(filter-out $(lastword $(1)),$(1))) -MMD -MP -c $(lastword $(1)) -o $@
+	@$(WITH_HUGE_PAGES) $(CCACHE) $(COMPILER) $(OPTIMIZATION) $(3) $(call include_precompiled,$(2)) \
+	  $(addprefix -include ,$(filter-out $(lastword $(1)),$(1))) -MD -MP -c $(lastword $(1)) -o $@
 endef
-$(OUT)/%_test.o: %_test.cc $(TEST_PRECOMPILED)
-	$(call compile,$<,$(TEST_PRECOMPILED),$(TEST_CXXFLAGS))
-$(OUT)/%.o: %.cc $(PRECOMPILED)
-	$(call compile,$<,$(PRECOMPILED))
+$(OUT)/%.o: %.cc $$(call precompiled_for,$$*.cc)
+	$(call compile,$<,$(call precompiled_for,$<),$(if $(filter %_test.cc,$<),$(TEST_CXXFLAGS)))
 define batch_rule
-$(call object_of,$(1)): $(call sources_in,$(1)) $(if $(filter %_test.cc,$(call sources_in,$(1))),$(TEST_PRECOMPILED),$(PRECOMPILED))
-	$$(call compile,$(call sources_in,$(1)),$$(filter %.gch,$$^),$(if $(filter %_test.cc,$(call sources_in,$(1))),$(TEST_CXXFLAGS)))
+$(call object_of,$(1)): $(call sources_in,$(1)) $(call precompiled_for,$(call sources_in,$(1)))
+	$$(call compile,$(call sources_in,$(1)),$(call precompiled_for,$(call sources_in,$(1))),$(if $(filter %_test.cc,$(call sources_in,$(1))),$(TEST_CXXFLAGS)))
 endef
 $(foreach batch,$(BATCHES),$(if $(findstring |,$(batch)),$(eval $(call batch_rule,$(batch)))))
 
 ifeq ($(VARIANT),release)
 $(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := $(COLD_OPTIMIZATION)
+else ifeq ($(VARIANT),debug)
+$(call objects,$(filter tools/% integration-tests/%,$(LIBRARY_SOURCES))): OPTIMIZATION := -g0
 else ifeq ($(VARIANT),shipped)
 $(call objects,$(filter-out $(HOT),$(FAKES) $(filter integration-tests/%,$(filter-out $(FAKES),$(LIBRARY_SOURCES))))): \
   OPTIMIZATION := $(COLD_OPTIMIZATION) -Wno-unused-result
@@ -213,6 +301,7 @@ FUZZED := protocol/% coord/znodes/% $(addsuffix %,$(dir $(FUZZERS)))
 COVERAGE := -fsanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table
 ifeq ($(VARIANT),asan)
 $(call objects,$(filter $(FUZZED),$(LIBRARY_SOURCES))) $(FUZZERS:%.cc=$(OUT)/%.o): OPTIMIZATION := $(COVERAGE)
+$(INLINE_CODE): OPTIMIZATION := $(COVERAGE) -fsanitize-coverage-allowlist=scripts/dev/coverage-allowlist.txt
 endif
 
 # These two files hold the flags of the last build, and are rewritten only when the flags differ.
@@ -245,7 +334,7 @@ $(OUT)/commit.cc: always
 	  if cmp -s $@.$$$$ $@; then rm $@.$$$$; else mv $@.$$$$ $@; fi
 $(OUT)/commit.o: $(OUT)/commit.cc $(OUT)/link-flags
 	@$(CXX) -c $< -o $@
-$(OUT)/libprotocol.a: $(OUT)/commit.o
+$(OUT)/libprotocol.a: $(OUT)/commit.o $(INLINE_CODE)
 
 # The archives are thin: they refer to the objects instead of copying them.
 define archive_rule
@@ -264,13 +353,14 @@ HOT_SOURCES := $(filter-out $(FAKES),$(filter $(HOT),$(LIBRARY_SOURCES)))
 ifeq ($(VARIANT) $(PGO),shipped 1)
 include scripts/package/profile-guided.mk
 else
-BROKER_HOT_OBJECTS := $(call objects,$(filter broker/%,$(HOT_SOURCES)))
+BROKER_HOT_OBJECTS := $(call objects,$(filter-out tools/%,$(HOT_SOURCES)))
 endif
 # The linker keeps the first copy of a template function, so the -O2 objects precede the libraries.
 $(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o $(BROKER_HOT_OBJECTS) \
   $(call archives,broker coord protocol)
 	$(LINK) $(LIBS)
-$(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o $(call archives,tools coord protocol)
+$(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o \
+  $(call objects,$(filter tools/% protocol/%,$(HOT_SOURCES))) $(INLINE_CODE) $(call archives,tools coord protocol)
 	$(LINK) $(LIBS)
 # The programs of `make tar` load the libraries in the archive. OpenSSL is linked statically and not
 # exported, so that the machine's Kerberos library and libcurl can load their own version.
@@ -279,9 +369,9 @@ $(PORTABLE_PROGRAMS): private LINK_FLAGS += -Wl,--exclude-libs,libssl.a:libcrypt
 # mold runs out of memory on this link.
 $(PORTABLE_PROGRAMS): private QUICK_LINKER :=
 $(PORTABLE_PROGRAMS): private LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
-$(UNIT_PROGRAMS): $(OUT)/%/unit-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(ARCHIVES)
+$(UNIT_PROGRAMS): $(OUT)/%/unit-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(INLINE_CODE) $(TEST_INLINE_CODE) $(ARCHIVES)
 	$(LINK) $(LIBS) -lgtest_main -lgmock -lgtest
-$(INTEGRATION_PROGRAMS): $(OUT)/%/integration-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(call archives,$(ROOMS))
+$(INTEGRATION_PROGRAMS): $(OUT)/%/integration-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(INLINE_CODE) $(TEST_INLINE_CODE) $(call archives,$(ROOMS))
 	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest_main -lgmock -lgtest
 # Tests preload these libraries into a broker. They are built without sanitizers, whose runtime
 # would have to be loaded first.
@@ -295,15 +385,10 @@ $(FAULT_MATRIX): $(OUT)/integration-tests/faults/main.o $(call archives,$(ROOMS)
 	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest
 # The librdkafka application of scripts/bench.py.
 APPLICATION := $(OUT)/integration-tests/application/application
-$(APPLICATION): $(OUT)/integration-tests/application/main.o $(OUT)/link-flags
-	$(LINK) -lrdkafka++ -lrdkafka
+$(APPLICATION): $(OUT)/integration-tests/application/main.o $(call archives,coord protocol)
+	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka
 $(OUT)/integration-tests/clients/integration-tests: | $(APPLICATION)
-# A fuzzer links only the libraries that its folder depends on, which shortens its build.
-rooms_of_protocol := protocol
-rooms_of_coord := coord protocol
-rooms_of_broker := broker coord protocol
-archives_under = $(patsubst %,$(OUT)/lib%.a,testing $(rooms_of_$(firstword $(subst /, ,$(1)))))
-$(FUZZ_PROGRAMS): $(OUT)/%: $(OUT)/%.o $$(call archives_under,$$*)
+$(FUZZ_PROGRAMS): $(OUT)/%: $(OUT)/%.o $(call archives,testing broker coord protocol)
 	$(LINK) $(LIBS) -fsanitize=fuzzer
 $(BENCH_PROGRAMS): $(OUT)/%: $(OUT)/%.o $(ARCHIVES)
 	$(LINK) $(LIBS) $(BENCH_LIBS) -lbenchmark -lbenchmark_main
@@ -314,29 +399,32 @@ $(filter $(OUT)/integration-tests/%,$(BENCH_PROGRAMS)): BENCH_LIBS := -lrdkafka+
 ROOM ?=
 unit-programs: $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
 unit-test: unit-programs
-	@scripts/dev/run_tests.py -j "$$(nproc)" $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
+	@scripts/dev/run_tests.py -j "$$(($$(nproc) + 1))" $(filter $(OUT)/$(ROOM)%,$(UNIT_PROGRAMS))
 # The tests in mixed/ need an Apache Kafka installation. For example, `GTEST_FILTER='*Killed*' make
 # mixed-test RUNS=2` kills 6 brokers per run in each of two clusters.
 MIXED_TEST := $(OUT)/integration-tests/mixed/integration-tests
-integration-programs: all $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
+WITH_ZOOKEEPER := $(OUT)/integration-tests/cluster/with-zookeeper
+$(WITH_ZOOKEEPER): $(OUT)/integration-tests/cluster/main.o $(call archives,$(ROOMS))
+	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest
+integration-programs: all $(WITH_ZOOKEEPER) $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 # Integration tests mostly wait, so more of them run at a time than there are CPUs.
-TEST_JOBS ?= 3
+TEST_JOBS ?= 4
 integration-test: integration-programs
-	@scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
+	@$(WITH_ZOOKEEPER) scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 mixed-program: all $(MIXED_TEST)
-# The test program of any variant starts the brokers of the shipped build.
-RUN_MIXED_TEST = QUOKKA_BIN="$${QUOKKA_BIN:-$(CURDIR)/build/shipped}" \
+# The long form starts the brokers of the shipped build, whatever the variant of the test program is.
+RUN_MIXED_TEST = QUOKKA_BIN="$${QUOKKA_BIN:-$(CURDIR)/$(if $(filter shipped,$^),build/shipped,$(OUT))}" \
   QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run_tests.py $(MIXED_TEST)
 # The tests of take-overs and links also need these releases.
 LAY_OUT_KAFKA := integration-tests/mixed/lay-out-kafka.sh build/kafka-tree 2.8.2 2.5.1 4.4.0
 mixed-test: mixed-program shipped
 	@if why=$$($(LAY_OUT_KAFKA)); \
 	then $(RUN_MIXED_TEST) --timeout 3600; \
-	else echo "mixed-test skipped: $$why"; echo "0 passed, 0 failed, 1 skipped"; fi
+	else echo "mixed-test skipped: $$why"; printf 'skipped\t0\tmixed-test\n' >> "$${QUOKKA_TEST_RESULTS:-/dev/null}"; fi
 # The form that CI runs. It fails if Kafka's jars cannot be fetched.
 SHORT_MIXED_TESTS := TakeOverTest. MigrationGuideTest. \
   $(addprefix TwoQuokkaOneKafka/,MixedTest.WhoeverIsController CoordinatorsTest.AnOpenTransaction)
-short-mixed-test: mixed-program shipped
+short-mixed-test: mixed-program
 	@$(LAY_OUT_KAFKA)
 	@GTEST_FILTER='$(subst $(space),:,$(SHORT_MIXED_TESTS:%=%*))' $(RUN_MIXED_TEST) -j 2 --by-suite --timeout 600
 # The long form of two tests that CI runs with small clusters: the controller alone, and then real
@@ -352,6 +440,11 @@ scale-test:
 # The clients and tools of Kafka 4, which the script installs below build/.
 queue-test: all
 	@integration-tests/queues/real-clients.sh $(OUT)
+# The integration tests that use SeaweedFS, which `check.sh --extras` installs.
+s3-test: $(OUT)/integration-tests/tiering/integration-tests all
+	@GTEST_FILTER='*S3*:RemoteRestore.*' scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $<
+short-install-test: all
+	@integration-tests/promises/install-test.sh $(VARIANT)
 # The tiering tests on real S3 servers, which the script installs below build/.
 STORES ?= minio ceph
 real-stores-test: $(OUT)/integration-tests/tiering/integration-tests all
@@ -489,5 +582,5 @@ clean:
 
 # A dependency file from ccache may name the headers of another clone, which may be gone by now.
 /%.h: ;
--include $(PRECOMPILED:.gch=.d) $(TEST_PRECOMPILED:.gch=.d)
+-include $(wildcard $(OUT)/precompiled*.d $(OUT)/cold/precompiled*.d)
 -include $(patsubst %.o,%.d,$(foreach batch,$(BATCHES),$(call object_of,$(batch))) $(patsubst %.cc,$(OUT)/%.o,$(MAINS) $(FUZZERS) $(BENCHES)))

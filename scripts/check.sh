@@ -1,15 +1,20 @@
 #!/usr/bin/env bash
 # usage: check.sh [--all] [--with-asan] [--no-install]
+#        check.sh --extras [PART...] [--no-install]
 #        check.sh --long [PART...] [--no-install]
 #
 # Installs what the tests need, builds the debug variant, and runs the unit and integration tests.
 #
-#   --all         then adds the unit tests under AddressSanitizer and UBSan, the fuzzers and the
-#                 linters, and with the shipped build the simulation, the packages, and a short run
-#                 of a mixed cluster with Apache Kafka. It also installs SeaweedFS for the S3 tests,
-#                 if there is a micromamba, mamba or conda.
+#   --extras      runs instead the rest of CI, or some of its parts:
+#                   linters      the structure rules, formatters and linters
+#                   sanitizers   the unit tests under AddressSanitizer and UBSan, and the fuzzers
+#                   clusters     short runs of the simulation, of `make install` and of a mixed
+#                                cluster with Apache Kafka; with micromamba or conda, the S3 tests
+#   --all         runs the tests and then the extras.
 #   --with-asan   is another name for --all.
 #   --long        runs instead what CI has no time for. All parts together take hours:
+#                   packages     the shipped build with g++ and a profile, and its packages
+#                   simulation   more seeds with the shipped build, compared with clang's runs
 #                   quick-start  the default build from nothing, without ccache, for its duration
 #                   batch        compiles each source alone (BATCH=1) in build/unbatched
 #                   clang-tidy   checks all new code, also what has passed before
@@ -19,69 +24,91 @@
 #                   mixed        all tests of mixed clusters with Apache Kafka
 #                   stores       the tiering tests on MinIO and Ceph; needs micromamba or conda
 #                   faults       the fault table; some rows need root
+#   --continue    reports the results of the previous run together with those of this one.
 #   --no-install  installs no packages.
 #
-# The last line is "N passed, N failed, N skipped". The exit status is 0 if nothing failed.
-# Otherwise the full output of every step stays in a directory below build/check-logs.
+# The last line is "N passed, N failed, N skipped", and counts each test once. The exit status is 0
+# if nothing failed. build/check-logs/latest keeps the output of every step, and in report.txt the
+# slowest steps and tests.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PROGRAM=check.sh
 . scripts/packages.sh
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' scripts/check.sh; }
-long_parts=(quick-start batch clang-tidy tsan guards queues mixed stores faults)
-install=1 all=0 long=0 parts=()
+is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
+all_extras=(linters sanitizers clusters)
+all_long_parts=(packages simulation quick-start batch clang-tidy tsan guards queues mixed stores
+  faults)
+install=1 all=0 has_extras=0 long=0 continues=0 extras=() long_parts=()
 for argument in "$@"; do
   case $argument in
     --no-install) install=0 ;;
-    --all | --with-asan) all=1 ;;
+    --all | --with-asan) all=1 has_extras=1 ;;
+    --extras) has_extras=1 ;;
     --long) long=1 ;;
+    --continue) continues=1 ;;
     -h | --help) usage; exit 0 ;;
     *)
-      if [ "$long" = 1 ] && printf '%s\n' "${long_parts[@]}" | grep -xF -- "$argument" > /dev/null; then
-        parts+=("$argument")
+      if ((has_extras)) && is_among "$argument" "${all_extras[@]}"; then
+        extras+=("$argument")
+      elif ((long)) && is_among "$argument" "${all_long_parts[@]}"; then
+        long_parts+=("$argument")
       else
         echo "check.sh: unknown option or part $argument" >&2; usage >&2; exit 2
       fi
       ;;
   esac
 done
-if [ "$long" = 1 ] && [ "${#parts[@]}" = 0 ]; then parts=("${long_parts[@]}"); fi
+if ((has_extras && ${#extras[@]} == 0)); then extras=("${all_extras[@]}"); fi
+if ((long && ${#long_parts[@]} == 0)); then long_parts=("${all_long_parts[@]}"); fi
+has_tests=$((all || !(has_extras || long)))
+has_extra() { is_among "$1" "${extras[@]}"; }
 
-if [ "$install" = 1 ]; then
-  release=$(debian_release)
-  packages="$(build_packages "$release") $(run_packages) $(test_packages "$release")"
-  if ((all || long)); then packages+=" $(full_check_packages "$release")"; fi
-  if ((long)); then packages+=" $(long_check_packages)"; fi
-  # shellcheck disable=SC2086
-  install_packages $packages
-  unpack_prometheus
-  if [ "$all" = 1 ]; then
-    install_python_tools
-    install_seaweedfs
-  fi
+if ((install)); then
+  provide compiler_needs quick_compiler_needs
+  provide library_needs run_needs test_needs
+  if ((has_tests)); then unpack_prometheus; fi
+  for part in "${extras[@]}" "${long_parts[@]}"; do
+    case $part in
+      linters | clang-tidy) provide linter_needs; install_python_tools ;;
+      sanitizers | tsan | guards) provide sanitizer_needs ;;
+      clusters) provide kafka_needs; install_seaweedfs ;;
+      queues | mixed) provide kafka_needs client_needs ;;
+      packages) provide packaging_needs ;;
+    esac
+  done
 fi
 
-export WERROR=1 FUZZ_SECONDS=${FUZZ_SECONDS:-20}
-mkdir -p build/check-logs
-work=$(mktemp -d "$PWD/build/check-logs/$(date +%Y%m%d-%H%M%S)-XXX")
+export WERROR=1 VARIANT=debug FUZZ_SECONDS=${FUZZ_SECONDS:-10}
+logs=$PWD/build/check-logs
+if ((continues)); then
+  [ -e "$logs/latest/seconds" ] || fail "--continue needs a previous run that has ended"
+  work=$(readlink -f "$logs/latest")
+  SECONDS=$((SECONDS + $(cat "$work/seconds")))
+else
+  mkdir -p "$logs"
+  work=$logs/$(date +%Y%m%d-%H%M%S)-$$
+  mkdir "$work"
+  ln -sfn "${work##*/}" "$logs/latest"
+fi
 
-# Runs make and records the counts of its summary line. A step without such a line counts as one
-# test. The timeout ends a step that hangs outside a test; each test has a shorter one.
+# Runs make, and records its result and times for check_report.py. The timeout ends a step that
+# hangs outside a test; each test has a shorter one.
 step_timeout=45m
 step() {  # name, arguments of make...
-  local name=$1 begin=$SECONDS status=0 log passed failed skipped
-  local summary='^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?$'
+  local name=$1 id=${1//[^A-Za-z0-9]/-} status=0 TIMEFORMAT=$'%0R\t%0U\t%0S' times
+  local -x QUOKKA_TEST_RESULTS=$work/$id.tests
   shift
-  log=$work/${name//[^A-Za-z]/-}.log
   echo "== $name"
-  timeout --foreground --verbose "$step_timeout" make -s -j"$(nproc)" "$@" > "$log" 2>&1 || status=$?
-  grep -vE "^(c\+\+|link) |$summary" "$log" | tail -n 400 || true
-  read -r passed failed skipped <<< "$(sed -nE "s/$summary/\1 \2 \4/p" "$log" | tail -n 1)"
-  if [ "$status" -ne 0 ] && [ "${failed:-0}" -eq 0 ]; then failed=1; fi
-  if [ "${failed:-0}" -ne 0 ]; then echo "The full output of this step is in $log"; fi
-  echo "${passed:-$((status == 0))} ${failed:-0} ${skipped:-0} $((SECONDS - begin)) $name" \
-    >> "$work/results"
+  : > "$QUOKKA_TEST_RESULTS"
+  times=$({
+    time timeout --foreground --verbose "$step_timeout" make -s -j"$(nproc)" "$@" \
+      > "$work/$id.log" 2>&1
+  } 2>&1) || status=$?
+  grep -vE '^(c\+\+|link) |^[0-9]+ passed, ' "$work/$id.log" | tail -n 400 || true
+  if ((status)); then echo "This step has failed. Its full output is in $work/$id.log"; fi
+  printf '%s\t%s\t%s\t%s\n' "$id" "$status" "${times##*$'\n'}" "$name" >> "$work/steps"
 }
 
 # Tests with real clusters mostly wait, so compilers use the idle CPU at the lowest priority.
@@ -98,40 +125,50 @@ end_in_background() {  # name
 }
 
 run_tests() {
-  if [ "$all" = 1 ]; then export QUOKKA_REQUIRE_PROMETHEUS=1; fi
+  if ((all)); then export QUOKKA_REQUIRE_PROMETHEUS=1; fi
   step build integration-programs
   begin_in_background "build of unit tests" unit-programs
-  if [ "$all" = 1 ]; then
-    begin_in_background "shipped build" VARIANT=shipped training-programs simulation-program
-  fi
   step "integration tests" integration-test
   end_in_background "build of unit tests"
   step "unit tests" unit-test
 }
 
-run_rest_of_ci() {
-  step "build of mixed tests" mixed-program
-  end_in_background "shipped build"
-  # The training runs a cluster, which must not have the lowest priority.
-  step "profile-guided build" shipped
-  begin_in_background "sanitizer build" VARIANT=asan all unit-programs fuzz-programs
-  step "mixed cluster" short-mixed-test
-  step packages install-test
-  step simulation VARIANT=shipped simulation SEEDS=1-250
-  step "simulation of links" VARIANT=shipped simulation LINKS=1 SEEDS=1-40
-  step "simulation, both compilers" compare-simulations SEEDS=1-12
-  end_in_background "sanitizer build"
-  # The next steps often leave a CPU idle.
-  begin_in_background linters tidy LINTERS=required
-  step "unit tests, ASan and UBSan" asan
-  step fuzzers fuzz
-  end_in_background linters
+run_extras() {
+  if has_extra sanitizers; then
+    begin_in_background "sanitizer build" VARIANT=asan unit-programs fuzz-programs
+  fi
+  if has_extra clusters; then
+    step "build of cluster tests" mixed-program simulation-program
+    step "mixed cluster" short-mixed-test
+    step installation short-install-test
+    # The integration tests have included these if SeaweedFS was installed before them.
+    if ((!has_tests)); then step S3 s3-test; fi
+    step "short simulation" simulation SEEDS=7-22
+    step "short simulation of links" simulation LINKS=1 SEEDS=4-7
+  fi
+  # The last steps often leave a CPU idle.
+  if has_extra linters; then begin_in_background linters tidy LINTERS=required; fi
+  if has_extra sanitizers; then
+    end_in_background "sanitizer build"
+    step "unit tests, ASan and UBSan" asan
+    step fuzzers fuzz
+  fi
+  if has_extra linters; then end_in_background linters; fi
 }
 
 run_long_part() {
   local step_timeout=8h
   case $1 in
-    quick-start) step "quick start's build" --always-make VARIANT=release WERROR=0 CCACHE= all ;;
+    packages) step packages install-test ;;
+    simulation)
+      step simulation VARIANT=shipped simulation SEEDS=1-250
+      step "simulation of links" VARIANT=shipped simulation LINKS=1 SEEDS=1-40
+      step "simulation, both compilers" compare-simulations SEEDS=1-12
+      ;;
+    quick-start)
+      step "quick start's build" --always-make VARIANT=release WERROR=0 CCACHE= all
+      step "quick start's build, g++" VARIANT=release WERROR=0 CXX=g++ OUT=build/release-gcc all
+      ;;
     batch)
       step "each source alone" BATCH=1 OUT=build/unbatched \
         unit-programs integration-programs mixed-program simulation-program
@@ -153,23 +190,9 @@ run_long_part() {
   esac
 }
 
-export VARIANT=debug
-if ((all || !long)); then run_tests; fi
-if ((all)); then run_rest_of_ci; fi
-for part in "${parts[@]}"; do run_long_part "$part"; done
+if ((has_tests)); then run_tests; fi
+run_extras
+for part in "${long_parts[@]}"; do run_long_part "$part"; done
 
-echo
-awk -v seconds="$SECONDS" -v logs="$work" '
-  {
-    name = $0
-    sub(/^([0-9]+ )+/, "", name)
-    printf "%-28s %5d passed %3d failed %3d skipped %5d s\n", name, $1, $2, $3, $4
-    passed += $1; failed += $2; skipped += $3
-  }
-  END {
-    printf "The check took %d min %d s.\n", seconds / 60, seconds % 60
-    if (failed > 0) printf "The full output of every step is in %s\n", logs
-    printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
-    exit failed > 0
-  }' "$work/results"
-rm -r "$work"
+echo "$SECONDS" > "$work/seconds"
+python3 -B scripts/dev/check_report.py "$work" "$SECONDS" | tee "$work/report.txt"

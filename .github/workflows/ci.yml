@@ -7,6 +7,19 @@ permissions:
   contents: read
 jobs:
   check:
+    strategy:
+      fail-fast: false
+      matrix:
+        # These are the parts of .ci/run, and the shipped build, for which it has no time.
+        options:
+          - ""
+          - --extras linters
+          - --extras sanitizers
+          - --extras clusters
+          - --long packages simulation
+    name: check.sh ${{ matrix.options }}
+    env:
+      QUOKKA_REQUIRE_PROMETHEUS: 1
     runs-on: ubuntu-latest
     container:
       image: debian:12
@@ -21,9 +34,9 @@ jobs:
           # clang-tidy skips the files of the commit in scripts/dev/clang-tidy-passed.txt.
           fetch-depth: 0
       - run: git config --global --add safe.directory '*'
-      - run: .ci/run
-      - if: failure()
+      - run: scripts/check.sh ${{ matrix.options }}
+      - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: check-logs
-          path: build/check-logs
+          name: check-logs-${{ strategy.job-index }}
+          path: build/check-logs/2*

@@ -13,7 +13,7 @@ namespace quokka {
 // `arguments` choose the kind of broker.
 inline void expect_recorded_admissions(const std::vector<std::string>& arguments) {
   constexpr int kTimeoutMs = 40 * 60'000;
-  const LocalCluster cluster({.brokers = 0});
+  const LocalCluster cluster({.brokers = 0, .has_own_zookeeper = true});
   std::vector<std::string> command = {"/usr/bin/env", "python3",
                                       "-B",           "integration-tests/admission/compare.py",
                                       "--zookeeper",  cluster.zookeeper_connect()};

@@ -194,6 +194,7 @@ class AlertsTest : public PrometheusTest {
   // Broker 3 has one CPU, and reaches ZooKeeper through a relay.
   static void start_servers() {
     ClusterOptions options;
+    options.has_own_zookeeper = true;
     options.start_brokers = false;
     // The expected summaries assume that no session expires by accident.
     options.session_timeout_ms = 10'000;
@@ -281,7 +282,6 @@ TEST_F(PrometheusTest, NoControllerIsReportedIfThereAreNoTargets) {
 // The shared cluster's sessions would expire too soon.
 TEST_F(PrometheusTest, KafkaBrokerSuspectedWhenABrokerFreezes) {
   ClusterOptions options;
-  options.tick_ms = 3000;
   options.session_timeout_ms = 60'000;
   options.keys = {{"quokka.failover.silence.ms", "1500"}};
   LocalCluster cluster(options);

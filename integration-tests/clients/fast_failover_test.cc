@@ -19,7 +19,6 @@ class ClientsFollowFailover : public ClusterFixture<ClientsFollowFailover> {
     ClusterOptions wanted = coordinator_options(
         {{"quokka.failover.silence.ms", "1500"},
          {"transaction.state.log.num.partitions", std::to_string(kCoordinatorPartitions)}});
-    wanted.tick_ms = 3000;
     wanted.session_timeout_ms = 60'000;
     return wanted;
   }

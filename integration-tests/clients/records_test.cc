@@ -49,6 +49,9 @@ std::ostream& operator<<(std::ostream& out, const Content& content) { return out
 using Contents = std::vector<Content>;
 
 class RecordsTest : public ClusterFixture<RecordsTest> {
+ public:
+  static ClusterOptions options() { return {.has_own_zookeeper = true}; }
+
  protected:
   static std::string topic_of(const std::string& codec) { return "records-" + codec; }
 

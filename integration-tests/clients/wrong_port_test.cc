@@ -16,6 +16,7 @@ ClusterOptions with_all_protocols(const Certificates& certificates, Addresses& a
   for (const char* protocol : {"SSL", "SASL_PLAINTEXT", "SASL_SSL"})
     addresses[protocol] = "127.0.0.1:" + std::to_string(free_port());
   ClusterOptions options;
+  options.has_own_zookeeper = true;
   options.brokers = 1;
   options.keys_of = [&certificates, &addresses](int, int port) {
     addresses["PLAINTEXT"] = "127.0.0.1:" + std::to_string(port);

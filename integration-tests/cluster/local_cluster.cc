@@ -14,12 +14,14 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <random>
 #include <sstream>
 #include <stdexcept>
 
 #include <boost/json/parse.hpp>
 
 #include "integration-tests/clients/cluster_znodes.h"
+#include "integration-tests/coord/zookeeper_server.h"
 
 namespace quokka {
 namespace {
@@ -98,6 +100,10 @@ bool can_have_broker_acls(const ClusterOptions& options) {
   return !options.keys_of && !options.place && options.chroot.empty() && options.kafka_brokers.empty() && !options.keys.contains("super.users");
 }
 
+bool can_share_zookeeper(const ClusterOptions& options) {
+  return !options.has_own_zookeeper && options.zookeepers == 1 && options.chroot.empty() && !options.place && options.kafka_tree.empty();
+}
+
 BrokerKeys keys_of_broker_acls(const std::string& clients, const std::string& brokers) {
   return {{"listeners", "PLAINTEXT://" + clients + ",SASL_PLAINTEXT://" + brokers},
           {"security.inter.broker.protocol", "SASL_PLAINTEXT"},
@@ -119,15 +125,24 @@ std::string java_class_path() {
 
 }  // namespace
 
+std::string new_zookeeper_connect() {
+  const char* const given = ::getenv(kSharedZookeeperVariable);
+  const std::string server = given ? given : ZookeeperServer::shared().address();
+  const std::string chroot = "/test-" + std::to_string(::getpid()) + "-" + std::to_string(std::random_device()());
+  ClusterZnodes(server).write(chroot, "");
+  return server + chroot;
+}
+
 std::string built_programs_directory() {
   return std::filesystem::path(broker_program()).parent_path().string();
 }
 
 bool eventually(int timeout_ms, const std::function<bool()>& condition) {
   auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
-  while (!condition()) {
+  // The interval grows, so that a long wait leaves the CPUs to other tests.
+  for (int interval_ms = 5; !condition(); interval_ms = std::min(interval_ms + 1, 40)) {
     if (std::chrono::steady_clock::now() > deadline) return false;
-    ::poll(nullptr, 0, 5);
+    ::poll(nullptr, 0, interval_ms);
   }
   return true;
 }
@@ -164,6 +179,11 @@ LocalCluster::LocalCluster(ClusterOptions options) : options_(std::move(options)
   char name[] = "/tmp/quokka-cluster-XXXXXX";
   if (!::mkdtemp(name)) throw std::runtime_error("cannot make a directory below /tmp");
   directory_ = name;
+  if (options_.before_start) options_.before_start(directory_);
+  if (can_share_zookeeper(options_)) {
+    shared_zookeeper_ = new_zookeeper_connect();
+    options_.zookeepers = 0;
+  }
   for (int i = 0; i < options_.zookeepers; ++i) zookeepers_.push_back({Child(), free_port(), free_port(), free_port(), place_of("zookeeper-" + std::to_string(i + 1))});
   for (int i = 1; i <= options_.zookeepers; ++i) start_zookeeper(i);
   for (int i = 1; i <= options_.zookeepers; ++i) wait_for_zookeeper(i);
@@ -249,7 +269,7 @@ std::string LocalCluster::bootstrap() const {
 }
 
 std::string LocalCluster::zookeeper_connect() const {
-  std::string all;
+  std::string all = shared_zookeeper_;
   for (const Zookeeper& server : zookeepers_) all += (all.empty() ? "" : ",") + (server.place.host + ':' + std::to_string(server.port));
   return all + options_.chroot;
 }
@@ -383,10 +403,15 @@ void LocalCluster::start_all_brokers() {
   wait_for_metadata();
 }
 
+Child& LocalCluster::zookeeper(int number) {
+  if (!shared_zookeeper_.empty()) throw std::logic_error("a test that disturbs ZooKeeper must set has_own_zookeeper");
+  return zookeepers_.at(static_cast<size_t>(number - 1)).child;
+}
+
 void LocalCluster::start_zookeeper(int number) {
   Zookeeper& server = zookeepers_.at(static_cast<size_t>(number - 1));
   std::string directory = zookeeper_directory(number);
-  if (std::filesystem::create_directories(directory + "/data")) {
+  if (std::filesystem::create_directories(directory + "/data") || !std::filesystem::exists(directory + "/zookeeper.properties")) {
     std::ofstream file(directory + "/zookeeper.properties");
     file << "dataDir=" << directory << "/data\nclientPort=" << server.port << "\nclientPortAddress=" << server.place.host << "\ntickTime=" << options_.tick_ms
          << "\ninitLimit=20\nsyncLimit=10\nmaxClientCnxns=0\nadmin.enableServer=false\n4lw.commands.whitelist=*\n";

@@ -34,6 +34,11 @@ std::string built_programs_directory();
 // Returns the body of an HTTP response from LocalCluster::page().
 std::string page_body(const std::string& page);
 
+// Names the address of a ZooKeeper server that test programs share. Without it, each program starts one.
+inline constexpr char kSharedZookeeperVariable[] = "QUOKKA_TEST_ZOOKEEPER";
+// Returns a zookeeper.connect with a new, empty chroot on that server.
+std::string new_zookeeper_connect();
+
 using BrokerKeys = std::map<std::string, std::string>;
 
 // Where a server runs, if not simply on this host.
@@ -59,6 +64,10 @@ struct ClusterOptions {
   // Brokers talk on a listener of their own as User:broker, which has only the documented ACL. Clients are super users.
   bool with_broker_acls = false;
   int zookeeper_heap_mib = 192;
+  // A JVM takes seconds to start, so a cluster gets a chroot on a shared server unless its test disturbs ZooKeeper and sets this. An ensemble,
+  // a chroot, a place or Kafka brokers imply it. tick_ms and the heap apply only to a cluster's own servers.
+  bool has_own_zookeeper = false;
+  std::function<void(const std::string& directory)> before_start = {};  // may put data into the cluster's directory
 };
 
 class LocalCluster {
@@ -110,7 +119,7 @@ class LocalCluster {
   // Of its metrics: the value of `family_Value{name="..."}`. nullopt if it is not there.
   std::optional<double> metric(int id, const std::string& series) const;
 
-  Child& zookeeper(int number) { return zookeepers_.at(static_cast<size_t>(number - 1)).child; }  // from 1
+  Child& zookeeper(int number);  // from 1; needs has_own_zookeeper
   void start_zookeeper(int number);
   void wait_for_zookeeper(int number, int timeout_ms = ready_timeout_ms);
   // "leader", "follower", "standalone"; empty if it does not serve.
@@ -142,6 +151,7 @@ class LocalCluster {
 
   ClusterOptions options_;
   std::string directory_;
+  std::string shared_zookeeper_;  // its connect string; empty if the cluster has its own servers
   std::map<int, Broker> brokers_;
   std::vector<Zookeeper> zookeepers_;
 };

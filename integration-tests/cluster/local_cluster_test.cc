@@ -31,7 +31,7 @@ TEST(LocalClusterTest, AnEnsembleOfThreeElectsALeaderAndLosesOne) {
 TEST(LocalClusterTest, NothingIsLeftBehind) {
   std::string directory;
   {
-    LocalCluster cluster({.brokers = 0});
+    LocalCluster cluster({.brokers = 0, .has_own_zookeeper = true});
     directory = cluster.directory();
     EXPECT_EQ(cluster.zookeeper_mode(1), "standalone");
     EXPECT_TRUE(std::filesystem::exists(directory));

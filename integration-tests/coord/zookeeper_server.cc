@@ -46,7 +46,7 @@ ZookeeperServer::ZookeeperServer(const Security& security) : java_options_(secur
   directory_ = name;
   port_ = free_port();
   std::ofstream settings(directory_ + "/zoo.cfg");
-  settings << "tickTime=500\nminSessionTimeout=1000\nmaxSessionTimeout=60000\ndataDir=" << directory_ << "/data\nclientPort=" << port_
+  settings << "tickTime=500\nminSessionTimeout=1000\nmaxSessionTimeout=120000\ndataDir=" << directory_ << "/data\nclientPort=" << port_
            << "\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\nmaxClientCnxns=0\n4lw.commands.whitelist=*\n";
   if (!security.jaas.empty()) {
     std::ofstream(directory_ + "/jaas.conf") << security.jaas;

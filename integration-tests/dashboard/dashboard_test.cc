@@ -17,7 +17,6 @@ class DashboardTest : public BrowserFixture<DashboardTest> {
     ClusterOptions wanted;
     wanted.brokers = 2;
     // A test pauses a broker, which must stay registered.
-    wanted.tick_ms = 3000;
     wanted.session_timeout_ms = 60'000;
     wanted.keys = {{"offsets.topic.num.partitions", "1"},
                    {"offsets.topic.replication.factor", "2"},

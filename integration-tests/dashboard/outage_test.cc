@@ -133,7 +133,6 @@ class SuspectTest : public BrowserFixture<SuspectTest> {
   static ClusterOptions options() {
     ClusterOptions wanted;
     // The paused broker must stay registered.
-    wanted.tick_ms = 3000;
     wanted.session_timeout_ms = 60'000;
     wanted.keys = {{"quokka.failover.silence.ms", "3000"}};
     return wanted;

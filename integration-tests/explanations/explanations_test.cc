@@ -30,6 +30,7 @@ class ExplanationsTest : public ClusterFixture<ExplanationsTest> {
                              {"transaction.partition.verification.enable", "false"}});
     // A paused broker stays registered for this long.
     wanted.session_timeout_ms = 60'000;
+    wanted.has_own_zookeeper = true;
     wanted.tick_ms = 3000;  // a session timeout is at most 20 ticks
     return wanted;
   }

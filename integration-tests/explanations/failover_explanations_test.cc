@@ -15,7 +15,6 @@ class FailoverExplanationsTest : public ClusterFixture<FailoverExplanationsTest>
   static ClusterOptions options() {
     ClusterOptions wanted;
     // Only the suspicion changes leaders and ISRs during the test.
-    wanted.tick_ms = 3000;
     wanted.session_timeout_ms = 60'000;
     wanted.keys = {{"quokka.failover.silence.ms", "3000"}, {"replica.lag.time.max.ms", "60000"}};
     return wanted;

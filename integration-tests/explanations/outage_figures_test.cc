@@ -20,7 +20,6 @@ class OutageFiguresTest : public ::testing::Test {
                                                  {"quokka.failover.silence.ms", "-1"}});
     // Without fast failover, a paused broker stays registered and in sync for this long.
     wanted.session_timeout_ms = 60'000;
-    wanted.tick_ms = 3000;
     return wanted;
   }
   // null if the response is not JSON.

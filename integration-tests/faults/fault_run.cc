@@ -112,6 +112,7 @@ FaultOutcome run_fault(const FaultRow& row, uint32_t seed) {
     if (row.load == Load::W6) options.cluster.keys.merge(QueueWorkers::broker_keys());
     if (row.load == Load::W5) prepare_for_cleaning(options);
     options.cluster.session_timeout_ms = Scene::session_timeout_ms;
+    options.cluster.has_own_zookeeper = true;
     options.cluster.tick_ms = Scene::tick_ms;
     options.cluster.keys["replica.lag.time.max.ms"] = "2000";
     fault->prepare(options);

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "coord/link/link_json.h"
-#include "integration-tests/coord/zookeeper_server.h"
 #include "protocol/base/untrusted_text.h"
 #include "tools/commands/link/link_client.h"
 #include "tools/commands/link/link_text.h"
@@ -31,13 +30,6 @@ ClusterOptions site_options(int brokers, BrokerKeys keys,
           .keys_of = std::move(keys_of)};
 }
 
-ClusterOptions with_zookeeper(ClusterOptions options, const std::string& connect) {
-  options.zookeepers = 0;
-  options.chroot = connect.substr(connect.find('/'));
-  options.keys["zookeeper.connect"] = connect;
-  return options;
-}
-
 std::string output_with_status(const ShellResult& result, int status, const std::string& words) {
   if (result.status == status) return result.output;
   throw std::runtime_error(fmt::format("`{}` has exit status {} instead of {}:\n{}", words,
@@ -47,10 +39,8 @@ std::string output_with_status(const ShellResult& result, int status, const std:
 }  // namespace
 
 Site::Site(int brokers, BrokerKeys keys, std::function<BrokerKeys(int, int)> keys_of)
-    : Site(site_options(brokers, std::move(keys), std::move(keys_of)), new_zookeeper_connect()) {}
-
-Site::Site(ClusterOptions options, const std::string& zookeeper_connect)
-    : servers_(with_zookeeper(std::move(options), zookeeper_connect)), znodes_(zookeeper_connect) {}
+    : servers_(site_options(brokers, std::move(keys), std::move(keys_of))),
+      znodes_(servers_.zookeeper_connect()) {}
 
 ShellResult Site::tool(const std::string& words) const {
   return shell(fmt::format("timeout 150 {} {} --bootstrap-server {}",
@@ -140,11 +130,6 @@ std::string Site::logs() {
   std::string all;
   for (const int id : servers_.broker_ids()) all += servers_.broker(id).output();
   return all;
-}
-
-std::string new_zookeeper_connect() {
-  static int count = 0;
-  return fmt::format("{}/site-{}", ZookeeperServer::shared().address(), ++count);
 }
 
 std::string create_command(const std::string& link, const std::string& source_servers) {

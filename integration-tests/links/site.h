@@ -1,6 +1,5 @@
 // One real cluster for the tests of links, and the commands that an operator runs against it.
-// All sites of a process share one ZooKeeper server, each below its own chroot. A step that fails
-// or does not happen in time throws, which fails the test.
+// A step that fails or does not happen in time throws, which fails the test.
 #pragma once
 
 #include <functional>
@@ -55,14 +54,9 @@ class Site {
   std::string logs();
 
  private:
-  Site(ClusterOptions options, const std::string& zookeeper_connect);
-
   LocalCluster servers_;
   ClusterZnodes znodes_;
 };
-
-// The zookeeper.connect of a cluster that does not exist yet.
-std::string new_zookeeper_connect();
 
 // The words of `link create` without --execute, for the topics whose names begin with the link's.
 std::string create_command(const std::string& link, const std::string& source_servers);

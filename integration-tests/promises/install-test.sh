@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# usage: install-test.sh
+# usage: install-test.sh [VARIANT]
 #
 # Installs a clone of the last commit, with the programs that are built here, in three ways: `make
 # install`, the Debian package and the tar archive. With each installation it takes a new user's
@@ -7,8 +7,11 @@
 # stop. Then it runs the commands from Apache Kafka's documentation and from librdkafka's test
 # programs. The programs of both packages must be hardened, and the crash of their broker must
 # resolve to a source line with the separate symbols.
+#
+# With VARIANT, it tests only `make install`, with that build instead of the shipped one.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+variant=${1:-shipped}
 work=$(mktemp -d)
 unset QUOKKA_BIN QUOKKA_CLUSTER_DIR LOG_DIR VERSION
 installed=$work/opt/quokka
@@ -30,7 +33,7 @@ git clone -q "file://$PWD" "$work/clone"
 ln -s "$PWD/build" "$work/clone/build"
 make_in_clone() {
   local portable=build/shipped/portable
-  MAKEFLAGS="" make -s -C "$work/clone" VARIANT=shipped -o all -o "$portable/quokka-broker" \
+  MAKEFLAGS="" make -s -C "$work/clone" VARIANT="$variant" -o all -o "$portable/quokka-broker" \
     -o "$portable/quokka-tools" "$@"
 }
 cd /
@@ -136,6 +139,8 @@ later=$(failed_start several)
 [[ $later == *"value several "* && $later != *"value many "* ]] ||
   fail "a failed start did not name its own cause alone: $later"
 "$scripts/cluster-stop.sh" --dir "$work/cluster"
+
+if [ $# -gt 0 ]; then exit 0; fi
 
 make_in_clone deb VERSION=0.install-test
 dpkg-deb --extract "$work/clone"/build/quokka_0.install-test_*.deb "$work/debian"

@@ -51,13 +51,11 @@ int fixture_format(const std::string& directory) {
 
 std::unique_ptr<LocalCluster> unpack_cluster(const std::string& archive, ClusterOptions options) {
   options.start_brokers = false;
-  auto cluster = std::make_unique<LocalCluster>(options);
-  cluster->zookeeper(1).kill();
-  fs::remove_all(cluster->directory() + "/zookeeper-1/data");
-  output_of({"/bin/tar", "-xzf", archive, "-C", cluster->directory()});
-  cluster->start_zookeeper(1);
-  cluster->wait_for_zookeeper(1);
-  return cluster;
+  options.has_own_zookeeper = true;
+  options.before_start = [archive](const std::string& directory) {
+    output_of({"/bin/tar", "-xzf", archive, "-C", directory});
+  };
+  return std::make_unique<LocalCluster>(options);
 }
 
 std::unique_ptr<LocalCluster> start_stored_cluster(const std::string& directory, int sasl_port) {

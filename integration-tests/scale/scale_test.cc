@@ -48,6 +48,7 @@ class ScaleTest : public testing::Test {
     options.keys_of = [racks = racks_](int id, int) {
       return BrokerKeys{{"broker.rack", fmt::format("rack-{}", id % racks)}};
     };
+    options.has_own_zookeeper = true;
     options.zookeeper_heap_mib = 192 + partitions_ / 100;
     return options;
   }

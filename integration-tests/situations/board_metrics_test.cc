@@ -220,7 +220,7 @@ class BoardMetricsTest : public testing::Test {
         << "the partition is still offline, although there is no controller to count it";
   }
 
-  LocalCluster cluster_{{.brokers = 2, .session_timeout_ms = 10'000}};
+  LocalCluster cluster_{{.brokers = 2, .session_timeout_ms = 10'000, .has_own_zookeeper = true}};
   int watched_ = 0;
   int32_t led_ = 0;  // the partition of "kept" that the watched broker leads
 };

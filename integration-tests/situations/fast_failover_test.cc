@@ -30,7 +30,6 @@ class FastFailoverTest : public ::testing::Test {
     ClusterOptions wanted{.keys = {{"quokka.failover.silence.ms", "1500"},
                                    {"auto.leader.rebalance.enable", "false"},
                                    {"replica.lag.time.max.ms", "120000"}},
-                          .tick_ms = 6000,
                           .session_timeout_ms = 120'000};
     for (const int id : {1, 2, 3}) {
       relays_[id] = {free_port(), free_port(), nullptr};

@@ -130,7 +130,6 @@ class HangingDiskFailoverTest : public HangingDiskTest {
   static ClusterOptions failover_options() {
     ClusterOptions three = options();
     three.brokers = 3;
-    three.tick_ms = 3000;
     three.session_timeout_ms = 60'000;
     three.keys["quokka.failover.silence.ms"] = "1500";
     three.keys["min.insync.replicas"] = "2";

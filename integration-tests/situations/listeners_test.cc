@@ -137,7 +137,8 @@ TEST(Listeners, TheHealthPortRespondsFromTheBeginningOfTheStart) {
                         .keys = {{"quokka.health.host", "127.0.0.1"},
                                  {"quokka.health.port", std::to_string(port)},
                                  {"zookeeper.connection.timeout.ms", "120000"}},
-                        .start_brokers = false});
+                        .start_brokers = false,
+                        .has_own_zookeeper = true});
   cluster.zookeeper(1).pause();
   cluster.start_broker(1);
   ASSERT_TRUE(eventually(60'000, [&] { return status_of("/health/live") == "200"; })) << cluster.broker(1).last_lines();

@@ -16,7 +16,7 @@ namespace {
 
 class RestoredZookeeperTest : public testing::Test {
  protected:
-  RestoredZookeeperTest() : cluster_({.brokers = 3, .keys = {{"min.insync.replicas", "2"}}}) { look_anew(); }
+  RestoredZookeeperTest() : cluster_({.brokers = 3, .keys = {{"min.insync.replicas", "2"}}, .has_own_zookeeper = true}) { look_anew(); }
 
   void produce(int count) {
     KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}});

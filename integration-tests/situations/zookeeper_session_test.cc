@@ -265,6 +265,7 @@ class BrokerSessionTest : public testing::Test {
   static ClusterOptions options() {
     ClusterOptions options;
     options.brokers = 1;
+    options.has_own_zookeeper = true;
     options.tick_ms = 500;
     options.session_timeout_ms = session_timeout_ms;
     options.start_brokers = false;

@@ -156,8 +156,11 @@ class ZookeeperRunbookTest : public testing::Test {
         kWaitMs, [&] { return !records_of(cluster_.bootstrap(), "dlq.jobs").empty(); }));
   }
 
-  LocalCluster cluster_{
-      {.brokers = 2, .tick_ms = 500, .session_timeout_ms = 4000, .start_brokers = false}};
+  LocalCluster cluster_{{.brokers = 2,
+                         .tick_ms = 500,
+                         .session_timeout_ms = 4000,
+                         .start_brokers = false,
+                         .has_own_zookeeper = true}};
   const std::string store_ = cluster_.directory() + "/store",
                     backup_ = cluster_.directory() + "/backup";
   const std::string zookeeper_data_ = cluster_.directory() + "/zookeeper-1/data/version-2";

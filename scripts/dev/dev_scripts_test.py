@@ -10,6 +10,8 @@ import unittest
 from unittest import mock
 
 import check_classes
+import check_report
+import run_tests
 
 RUNNER = pathlib.Path(__file__).with_name("run_tests.py")
 CLANG_TIDY = pathlib.Path(__file__).resolve().with_name("run_clang_tidy.py")
@@ -23,7 +25,8 @@ class RunTestsTest(unittest.TestCase):
             program.write_text("#!/bin/sh\n" + script)
             program.chmod(0o755)
             command = [sys.executable, RUNNER, *options, program]
-            ran = subprocess.run(command, capture_output=True, text=True, timeout=60)
+            env = os.environ | {"QUOKKA_TEST_RESULTS": ""}
+            ran = subprocess.run(command, capture_output=True, text=True, timeout=60, env=env)
         return ran.returncode, ran.stdout.splitlines()[-1]
 
     def test_counts_each_verdict_once(self):
@@ -41,6 +44,26 @@ class RunTestsTest(unittest.TestCase):
     def test_a_test_that_hangs_times_out_even_while_it_prints(self):
         summary = self.summary_of("while :; do echo waiting; sleep 0.1; done", "--timeout", "0.5")
         self.assertEqual(summary, (1, "0 passed, 1 failed, 0 skipped"))
+
+
+class CheckReportTest(unittest.TestCase):
+    def last_line(self, *steps):
+        with tempfile.TemporaryDirectory() as name:
+            folder = pathlib.Path(name)
+            rows = [f"{i}\t{status}\t1\t1\t0\tstep {i}\n" for i, (status, _) in enumerate(steps)]
+            (folder / "steps").write_text("".join(rows))
+            for i, (_, verdicts) in enumerate(steps):
+                tests = [f"{each}\t1\tA.{n}\n" for n, each in enumerate(verdicts.split())]
+                (folder / f"{i}.tests").write_text("".join(tests))
+            return check_report.report(check_report.read_steps(folder), 1)[-1]
+
+    def test_a_test_counts_once_and_fails_if_any_of_its_runs_fails(self):
+        runs = (0, "passed passed skipped skipped"), (1, "passed failed passed skipped")
+        self.assertEqual(self.last_line(*runs), "2 passed, 1 failed, 1 skipped")
+        self.assertEqual(run_tests.without_variant("build/asan/a/b/unit-tests"), "a/b")
+
+    def test_a_step_that_fails_outside_its_tests_is_a_failure(self):
+        self.assertEqual(self.last_line((2, "passed"), (2, "")), "1 passed, 2 failed, 0 skipped")
 
 
 class CheckClassesTest(unittest.TestCase):
@@ -135,6 +158,16 @@ class RunClangTidyTest(unittest.TestCase):
         for checks in ("Checks: b", "Checks: c"):
             self.write(".clang-tidy", checks)
             self.assertEqual(self.checked(), self.EVERYTHING)
+
+    def test_only_a_full_run_of_a_commit_records_it(self) -> None:
+        record = pathlib.Path("scripts/dev/clang-tidy-passed.txt")
+        self.checked()
+        self.write("new.cc", "int uncommitted;")
+        self.checked("--all")
+        self.assertEqual(record.read_text(), "HEAD")
+        os.remove("new.cc")
+        self.checked("--all")
+        self.assertRegex(record.read_text(), "^[0-9a-f]{40}")
 
     def test_checks_everything_if_asked_or_without_the_commit(self) -> None:
         self.write("scripts/dev/clang-tidy-passed.txt", "0" * 40)

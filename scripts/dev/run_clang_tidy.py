@@ -3,6 +3,9 @@
 A content has passed if the commit in clang-tidy-passed.txt has it, or if an earlier run recorded it
 in build/. Both count only for the same .clang-tidy. A header is checked through a source that
 includes it. Run this in the root of the tree, with the build's CPPFLAGS in the environment.
+
+Only a successful run with --all writes clang-tidy-passed.txt, and only if it has checked exactly
+the C++ files of HEAD.
 """
 
 import argparse
@@ -53,6 +56,13 @@ def blobs_of_passed_commit(config_blob: str) -> set[str]:
     if f" {config_blob}\t{CONFIG}\n" not in listing:
         return set()
     return {line.split()[2] for line in listing.splitlines()}
+
+
+def unmodified_commit() -> str | None:
+    """Returns HEAD, unless a file that affects the result differs from it."""
+    if output_of("git", "status", "--porcelain", "--", "*.cc", "*.h", CONFIG, str(OLDER_FILES)):
+        return None
+    return output_of("git", "rev-parse", "HEAD")
 
 
 def pending_files(files: list[str], version: str, everything: bool = False) -> dict[str, Path]:
@@ -134,6 +144,7 @@ def main() -> int:
     parser.add_argument("program", help="the clang-tidy to run")
     parser.add_argument("--all", action="store_true", help="also check contents that have passed")
     options = parser.parse_args()
+    commit = unmodified_commit()
     files = newer_files()
     version = output_of(options.program, "--version").strip().splitlines()[0]
     pending = pending_files(files, version, options.all)
@@ -151,7 +162,14 @@ def main() -> int:
 
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = list(pool.map(check, units))
-    return 0 if all(results) else 1
+    if not all(results):
+        return 1
+    if options.all and commit and commit == unmodified_commit():
+        PASSED_COMMIT.write_text(commit)
+        print(f"All files have passed. Commit {PASSED_COMMIT}, so that later runs skip them.")
+    elif options.all:
+        print(f"{PASSED_COMMIT} is unchanged, because the checked files are not those of a commit.")
+    return 0
 
 
 if __name__ == "__main__":

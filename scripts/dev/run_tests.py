@@ -2,7 +2,8 @@
 """Runs GoogleTest programs in parallel, and ends with "N passed, N failed, N skipped".
 
 A program that crashes, or whose current test exceeds the timeout, counts as one failure. For a
-program that passes, only its skipped tests and the lines that begin with "> " are shown.
+program that passes, only its skipped tests and the lines that begin with "> " are shown. If
+QUOKKA_TEST_RESULTS names a file, the result of each test is appended to it for check_report.py.
 """
 
 import argparse
@@ -15,10 +16,14 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from dataclasses import dataclass
+from pathlib import Path
 
 # integration-tests/cluster/local_cluster.cc divides its ports into this many ranges.
 PORT_RANGES = 8
 TEST_EVENT = re.compile(rb"^\[ +(RUN|OK|FAILED|SKIPPED) +\] ", re.MULTILINE)
+TEST_END = re.compile(r"\[ +(OK|FAILED|SKIPPED) +\] (\S+\.[^\s,]+).* \((\d+) ms\)$", re.MULTILINE)
+VERDICTS = {"OK": "passed", "FAILED": "failed", "SKIPPED": "skipped"}
+SLOW_SUITES = Path(__file__).with_name("slow-suites.txt")
 
 
 @dataclass
@@ -31,11 +36,27 @@ class TestJob:
 
 
 @dataclass
+class TestResult:
+    verdict: str  # passed, failed or skipped
+    seconds: float
+    name: str
+
+
+@dataclass
 class JobResult:
     report: str
-    passed: int
-    failed: int
-    skipped: int
+    tests: list[TestResult]
+
+
+def without_variant(path: str) -> str:
+    """A test has the same name in every build, so that it is counted once."""
+    return re.sub(r"^build/[^/]+/|/(unit|integration)-tests\b(?!/)", "", path)
+
+
+def slowest_first(jobs: list[TestJob]) -> list[TestJob]:
+    """A long job that began last would run alone."""
+    ranks = {name: rank for rank, name in enumerate(SLOW_SUITES.read_text().splitlines())}
+    return sorted(jobs, key=lambda job: ranks.get(without_variant(str(job)), len(ranks)))
 
 
 def jobs_by_suite(program: str) -> list[TestJob]:
@@ -91,19 +112,25 @@ def run(job: TestJob, timeout_s: float, port_ranges: queue.Queue[int]) -> JobRes
     finally:
         port_ranges.put(port_range)
     output = raw.decode(errors="replace")
+    return result_of(job, output, time.monotonic() - began, child.returncode, timed_out)
 
-    def ended(verdict: str) -> list[str]:
-        return re.findall(rf"\[ +{verdict} +\] (\S+\.\S+).* \(\d+ ms\)$", output, re.MULTILINE)
 
-    passed, failed, skipped = len(ended("OK")), len(ended("FAILED")), ended("SKIPPED")
-    if child.returncode == 0:
-        lines = [f"ok  {passed} tests  {time.monotonic() - began:.0f} s  {job}"]
-        lines += [f"    skipped: {name}" for name in skipped]
+def result_of(job: TestJob, output: str, seconds: float, status: int, timed_out: bool) -> JobResult:
+    folder = without_variant(job.program)
+    tests = [
+        TestResult(VERDICTS[verdict], int(ms) / 1000, f"{folder} {name}")
+        for verdict, name, ms in TEST_END.findall(output)
+    ]
+    if status == 0:
+        skipped = [f"    skipped: {test.name}" for test in tests if test.verdict == "skipped"]
+        lines = [f"ok  {len(tests) - len(skipped)} tests  {seconds:.0f} s  {job}", *skipped]
         lines += [f"    {line[2:]}" for line in output.splitlines() if line.startswith("> ")]
-        return JobResult("\n".join(lines), passed, failed, len(skipped))
-    cause = f"timed out after {timeout_s:.0f} s" if timed_out else f"exited with {child.returncode}"
+        return JobResult("\n".join(lines), tests)
+    if all(test.verdict != "failed" for test in tests):
+        tests.append(TestResult("failed", seconds, without_variant(str(job))))
+    cause = f"timed out after {seconds:.0f} s" if timed_out else f"exited with {status}"
     output = re.sub(r"^\[ RUN +\].*\n\[ +OK \].*\n|^\[-+\].*\n|^\n", "", output, flags=re.MULTILINE)
-    return JobResult(f"--- {job} {cause}\n{output}", passed, max(failed, 1), len(skipped))
+    return JobResult(f"--- {job} {cause}\n{output}", tests)
 
 
 def main() -> int:
@@ -116,22 +143,25 @@ def main() -> int:
     jobs = [TestJob(program) for program in options.programs]
     if options.by_suite:
         jobs = [job for program in options.programs for job in jobs_by_suite(program)]
+    jobs = slowest_first(jobs)
     workers = min(options.jobs, PORT_RANGES) if options.by_suite else options.jobs
     port_ranges: queue.Queue[int] = queue.Queue()
     for port_range in range(workers):
         port_ranges.put(port_range)
-    passed = failed = skipped = 0
+    tests: list[TestResult] = []
     with ThreadPoolExecutor(workers) as pool:
         running = [pool.submit(run, job, options.timeout, port_ranges) for job in jobs]
         try:
             for future in as_completed(running):
                 result = future.result()
                 print(result.report, flush=True)
-                passed += result.passed
-                failed += result.failed
-                skipped += result.skipped
+                tests += result.tests
         finally:
             pool.shutdown(cancel_futures=True)  # After Ctrl-C, no further job begins.
+    if results := os.environ.get("QUOKKA_TEST_RESULTS"):
+        with open(results, "a") as file:
+            file.writelines(f"{test.verdict}\t{test.seconds}\t{test.name}\n" for test in tests)
+    passed, failed, skipped = (sum(t.verdict == each for t in tests) for each in VERDICTS.values())
     print(f"{passed} passed, {failed} failed, {skipped} skipped")
     return 1 if failed else 0
 

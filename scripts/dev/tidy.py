@@ -129,7 +129,7 @@ FORBIDDEN_CODE = [
 class Tree:
     def __init__(self):
         listed = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard"], capture_output=True, text=True, check=True)
-        self.files = sorted(f for f in set(listed.stdout.split("\n")) if f and os.path.isfile(f))
+        self.files = sorted(f for f in set(listed.stdout.split("\n")) if f and os.path.isfile(f) and not f.startswith("scripts/dev/precompiled"))
         self.offences = []
         self.includes = {}  # file -> [(line, path)] of our own headers
 
@@ -256,7 +256,7 @@ def check_code(tree, file, lines):
         if not lines or not lines[0].startswith("//"):
             tree.say(file, 1, "a header begins with a comment: what it decides or does")
         rest = [line for line in lines if line.strip() and not line.startswith("//")]
-        if (not rest or rest[0] != "#pragma once") and not file.startswith("protocol/base/precompiled"):  # compiled, not included
+        if not rest or rest[0] != "#pragma once":
             tree.say(file, 1, "#pragma once comes first after the comment")
     for number, line in enumerate(lines, 1):
         check_includes(tree, file, number, line)

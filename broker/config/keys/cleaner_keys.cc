@@ -27,7 +27,7 @@ constexpr ConfigKey kCleanerRows[] = {
     {"log.cleaner.max.compaction.lag.ms", int64, "9223372036854775807", cluster_wide, at_least(1), topic_default,
      "Default of the topic config max.compaction.lag.ms. Maximum time before a record becomes "
      "eligible for compaction.", "max.compaction.lag.ms"},
-    {"log.cleaner.min.cleanable.ratio", real, "0.5", cluster_wide, between(0, 1), topic_default,
+    {"log.cleaner.min.cleanable.ratio", real, "0.5", cluster_wide, in_range(0, 1), topic_default,
      "Default of the topic config min.cleanable.dirty.ratio. Uncompacted fraction of a log above "
      "which the log is compacted.", "min.cleanable.dirty.ratio"},
     {"log.cleaner.min.compaction.lag.ms", int64, "0", cluster_wide, at_least(0), topic_default,

@@ -30,7 +30,7 @@ constexpr AllowedValues not_empty{.kind = AllowedValues::Kind::not_empty};
 constexpr AllowedValues protocol_version{.kind = AllowedValues::Kind::protocol_version};
 constexpr AllowedValues throttled_replicas{.kind = AllowedValues::Kind::throttled_replicas};
 constexpr AllowedValues at_least(double low) { return {.kind = AllowedValues::Kind::range, .low = low}; }
-constexpr AllowedValues between(double low, double high) { return {.kind = AllowedValues::Kind::range, .low = low, .high = high}; }
+constexpr AllowedValues in_range(double low, double high) { return {.kind = AllowedValues::Kind::range, .low = low, .high = high}; }
 constexpr AllowedValues one_of(std::span<const std::string_view> words) { return {.kind = AllowedValues::Kind::words, .words = words}; }
 
 // And about its effect.

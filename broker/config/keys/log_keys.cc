@@ -11,15 +11,15 @@ using enum ShownMode;
 constexpr ConfigKey kLogRows[] = {
     {"auto.create.topics.enable", boolean, "true", read_only, any_value, at_start(FIELD(BrokerConfig, auto_create_topics_enable)),
      "Whether a Metadata request for an unknown topic creates the topic."},
-    {"compression.gzip.level", int32, "-1", cluster_wide, between(1, 9).or_equal(-1), topic_default,
+    {"compression.gzip.level", int32, "-1", cluster_wide, in_range(1, 9).or_equal(-1), topic_default,
      "Default for topics. Compression level if compression.type is gzip. -1 selects zlib's "
      "default.", "compression.gzip.level"},
-    {"compression.lz4.level", int32, "9", cluster_wide, between(1, 17), topic_default,
+    {"compression.lz4.level", int32, "9", cluster_wide, in_range(1, 17), topic_default,
      "Default for topics. Compression level if compression.type is lz4.", "compression.lz4.level"},
     {"compression.type", text, "producer", cluster_wide, one_of(kCompressionTypes), topic_default,
      "Default for topics. Codec of stored batches. With producer, batches are stored as they "
      "arrive, which costs the least CPU.", "compression.type"},
-    {"compression.zstd.level", int32, "3", cluster_wide, between(-131072, 22), topic_default,
+    {"compression.zstd.level", int32, "3", cluster_wide, in_range(-131072, 22), topic_default,
      "Default for topics. Compression level if compression.type is zstd.",
      "compression.zstd.level"},
     {"create.topic.policy.class.name", class_name, nullptr, read_only, any_value, refused(kNoClasses),

@@ -23,7 +23,7 @@ constexpr ConfigKey kQuokkaRows[] = {
     {"quokka.admin.password", password, nullptr, read_only, any_value, at_start(FIELD(BrokerConfig, quokka_admin_password)),
      "Password for basic authentication on the HTTP port. Health checks need none. If the key is "
      "not set, no page needs one."},
-    {"quokka.admin.port", int32, "9644", read_only, between(-1, 65535), at_start(FIELD(BrokerConfig, quokka_admin_port)),
+    {"quokka.admin.port", int32, "9644", read_only, in_range(-1, 65535), at_start(FIELD(BrokerConfig, quokka_admin_port)),
      "Number of the HTTP port. 0 picks a free port, and -1 disables HTTP. If the key is not set "
      "and 9644 is in use, a free port is picked."},
     {"quokka.admin.records.enable", boolean, "false", read_only, any_value, at_start(COMPUTED(RecordViewerConfig, shows_records)),
@@ -44,7 +44,7 @@ constexpr ConfigKey kQuokkaRows[] = {
      at_once(FIELD(BrokerConfig, quokka_balance_check_interval_ms)),
      "How often the balancer retries blocked moves and, with quokka.balance.mode=auto, checks "
      "disks and racks. A new broker is filled once no broker has joined or left for this time."},
-    {"quokka.balance.disk.max.percent", int32, "80", cluster_wide, between(1, 100),
+    {"quokka.balance.disk.max.percent", int32, "80", cluster_wide, in_range(1, 100),
      at_once(FIELD(BrokerConfig, quokka_balance_disk_max_percent)),
      "Disk usage above which the balancer moves replicas out of a log directory."},
     {"quokka.balance.exclude.topics", list, "", cluster_wide, any_value,
@@ -56,7 +56,7 @@ constexpr ConfigKey kQuokkaRows[] = {
      "With `manual`, replicas move only on request. With `auto`, the controller also fills new "
      "brokers, rebuilds the replicas of failed brokers, relieves full disks and repairs rack "
      "placement."},
-    {"quokka.balance.moves.per.broker", int32, "5", cluster_wide, between(1, 1000),
+    {"quokka.balance.moves.per.broker", int32, "5", cluster_wide, in_range(1, 1000),
      at_once(FIELD(BrokerConfig, quokka_balance_moves_per_broker)),
      "Maximum number of replicas that the balancer copies to or from one broker at a time."},
     {"quokka.balance.throttle.bytes.per.second", int64, "52428800", cluster_wide, at_least(1024),
@@ -77,7 +77,7 @@ constexpr ConfigKey kQuokkaRows[] = {
      "300, or -1, which leaves failover to the ZooKeeper session timeout."},
     {"quokka.health.host", text, "0.0.0.0", read_only, not_empty, at_start(FIELD(BrokerConfig, quokka_health_host)),
      "Bind address of the health port."},
-    {"quokka.health.port", int32, "-1", read_only, between(-1, 65535), at_start(FIELD(BrokerConfig, quokka_health_port)),
+    {"quokka.health.port", int32, "-1", read_only, in_range(-1, 65535), at_start(FIELD(BrokerConfig, quokka_health_port)),
      "Number of a second HTTP port that serves only /health/live and /health/ready, for the probes "
      "of a container platform. -1 disables it."},
     {"quokka.internal.replication.factor.adaptive", boolean, "false", read_only, any_value,
@@ -95,7 +95,7 @@ constexpr ConfigKey kQuokkaRows[] = {
      "Free space below which a log directory rejects the records of clients and pauses "
      "replication. Unless set, it is 1 % of the disk, at least 256 MiB and at most 4 GiB, but no "
      "more than an eighth of the disk."},
-    {"quokka.log.sync.interval.ms", int32, "1000", read_only, between(100, 300000), at_start(FIELD(BrokerConfig, quokka_log_sync_interval_ms)),
+    {"quokka.log.sync.interval.ms", int32, "1000", read_only, in_range(100, 300000), at_start(FIELD(BrokerConfig, quokka_log_sync_interval_ms)),
      "How often new records are fsynced in the background. A longer interval saves disk "
      "operations, but a power failure loses more records and crash recovery reads more. "
      "flush.messages and flush.ms apply regardless."},

@@ -55,7 +55,7 @@ constexpr ConfigKey kTieredStorageRows[] = {
     {"remote.log.manager.task.retry.backoff.ms", int64, "500", read_only, at_least(1),
      at_start(FIELD(BrokerConfig, remote_log_manager_task_retry_backoff_ms)),
      "Initial backoff before a tiered storage task is retried.", "", when_set},
-    {"remote.log.manager.task.retry.jitter", real, "0.2", read_only, between(0, 0.5),
+    {"remote.log.manager.task.retry.jitter", real, "0.2", read_only, in_range(0, 0.5),
      at_start(FIELD(BrokerConfig, remote_log_manager_task_retry_jitter)),
      "Jitter of the backoff of tiered storage tasks.", "", when_set},
     {"remote.log.manager.thread.pool.size", int32, "10", read_only, at_least(1),

@@ -11,15 +11,15 @@ constexpr ConfigKey kTopicRows[] = {
     {"cleanup.policy", list, "delete", cluster_wide, one_of(kCleanupPolicies), at_once(COMPUTED(LogConfig, cleanup_compact)),
      "With delete, retention removes segments by age and size. With compact, compaction keeps "
      "the latest record of each key.", "log.cleanup.policy"},
-    {"compression.gzip.level", int32, "-1", cluster_wide, between(1, 9).or_equal(-1), at_once(FIELD(LogConfig, gzip_level)),
+    {"compression.gzip.level", int32, "-1", cluster_wide, in_range(1, 9).or_equal(-1), at_once(FIELD(LogConfig, gzip_level)),
      "Compression level if compression.type is gzip. -1 selects zlib's default.",
      "compression.gzip.level"},
-    {"compression.lz4.level", int32, "9", cluster_wide, between(1, 17), at_once(FIELD(LogConfig, lz4_level)),
+    {"compression.lz4.level", int32, "9", cluster_wide, in_range(1, 17), at_once(FIELD(LogConfig, lz4_level)),
      "Compression level if compression.type is lz4.", "compression.lz4.level"},
     {"compression.type", text, "producer", cluster_wide, one_of(kCompressionTypes), at_once(COMPUTED(LogConfig, compression)),
      "Codec of stored batches. With producer, batches are stored as they arrive, which costs the "
      "least CPU.", "compression.type"},
-    {"compression.zstd.level", int32, "3", cluster_wide, between(-131072, 22), at_once(FIELD(LogConfig, zstd_level)),
+    {"compression.zstd.level", int32, "3", cluster_wide, in_range(-131072, 22), at_once(FIELD(LogConfig, zstd_level)),
      "Compression level if compression.type is zstd.", "compression.zstd.level"},
     {"delete.retention.ms", int64, "86400000", cluster_wide, at_least(0), at_once(FIELD(LogConfig, delete_retention_ms)),
      "How long compaction keeps a tombstone.", "log.cleaner.delete.retention.ms"},
@@ -75,7 +75,7 @@ constexpr ConfigKey kTopicRows[] = {
     {"message.timestamp.type", text, "CreateTime", cluster_wide, one_of(kTimestampTypes), at_once(COMPUTED(LogConfig, timestamp_type)),
      "Whether records keep the producer's timestamp (CreateTime) or get the broker's "
      "(LogAppendTime).", "log.message.timestamp.type"},
-    {"min.cleanable.dirty.ratio", real, "0.5", cluster_wide, between(0, 1), at_once(FIELD(LogConfig, min_cleanable_dirty_ratio)),
+    {"min.cleanable.dirty.ratio", real, "0.5", cluster_wide, in_range(0, 1), at_once(FIELD(LogConfig, min_cleanable_dirty_ratio)),
      "Uncompacted fraction of a log above which the log is compacted.",
      "log.cleaner.min.cleanable.ratio"},
     {"min.compaction.lag.ms", int64, "0", cluster_wide, at_least(0), at_once(FIELD(LogConfig, min_compaction_lag_ms)),
