@@ -87,7 +87,7 @@ TEST_CXXFLAGS :=
 # clang 19 reports a deprecated call inside std::stable_sort of libstdc++ 12.
 CLANG_FLAGS := -fpch-instantiate-templates -Wno-sign-conversion -Wno-unused-lambda-capture \
   -Wno-missing-field-initializers -Wno-deprecated-declarations
-# g++ needs longer for the release build, but is used if there is no clang, or with CXX=g++.
+# g++ needs longer for the release build, but is used if there is no clang, or with `make CXX=g++`.
 CXX := $(or $(CLANGXX),g++)
 ifeq ($(VARIANT) $(findstring clang,$(CXX)),release clang)
   FLAGS += -O2 -gdwarf-4 -gline-tables-only $(CLANG_FLAGS)

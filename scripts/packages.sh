@@ -199,7 +199,7 @@ provide() {  # tables...
   unmet=$(unmet_needs "$@")
   [ -n "$unmet" ] || return 0
   if can_use_apt; then
-    # An optional need alone is no reason to ask for a password, unless apt has no lists yet.
+    # An optional package that apt does not offer must not cause an update on every run.
     if grep -qvF '?|' <<< "$unmet" || ! has_file '/var/lib/apt/lists/*Packages*'; then
       update_apt
     fi

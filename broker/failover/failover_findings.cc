@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "coord/causes/broker_causes.h"
+#include "broker/peers/authentication_finding.h"
 #include "coord/failover/witness_ring.h"
 
 namespace quokka {

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "broker/peers/authentication_finding.h"
 #include "coord/causes/broker_causes.h"
 
 namespace quokka::failover_findings_test {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/peers/authentication_finding.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/replica/replica_table.h"
-#include "coord/causes/broker_causes.h"
 #include "coord/failover/witness_ring.h"
 #include "protocol/base/log.h"
 #include "protocol/base/timer_grid.h"

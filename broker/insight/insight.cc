@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/insight/group_placement.h"
+#include "broker/peers/authentication_finding.h"
 #include "broker/subsystem/problem_gathering.h"
 #include "coord/causes/broker_causes.h"
 #include "coord/causes/lag_causes.h"

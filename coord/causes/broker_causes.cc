@@ -90,23 +90,6 @@ Problem explain_silence(BrokerId broker, Duration timeout, const Error& error) {
           "network between the brokers may be interrupted."};
 }
 
-Problem explain_failed_authentication(BrokerId client, BrokerId server, const Error& error) {
-  return {"authentication-fails",
-          Severity::error,
-          broker_text(server),
-          std::nullopt,
-          "Broker " + std::to_string(client.value) + " cannot authenticate to " +
-              broker_text(server) + ": " + error.message +
-              (error.message.ends_with('.') ? "" : "."),
-          "Check the inter-broker credentials of both brokers: their passwords and certificates, "
-          "and the identity provider or KDC. The brokers retry by themselves."};
-}
-
-bool is_failed_authentication(const Problem& problem, BrokerId client, BrokerId server) {
-  return problem.kind == "authentication-fails" && problem.subject == broker_text(server) &&
-         problem.cause.starts_with("Broker " + std::to_string(client.value) + " ");
-}
-
 std::optional<Problem> compare_clocks(BrokerId broker, int64_t ahead_ms, BrokerId reference) {
   if (std::abs(ahead_ms) < kClocksDiffer.to_millis()) return std::nullopt;
   return Problem{"clock",

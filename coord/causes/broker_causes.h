@@ -17,9 +17,6 @@ Problem explain_lost_zookeeper(BrokerId broker);
 Problem explain_lost_registration(BrokerId broker);
 // A registered broker did not respond to another broker within `timeout`.
 Problem explain_silence(BrokerId broker, Duration timeout, const Error& error);
-// `client` can reach `server`, but SASL or TLS authentication between them fails.
-Problem explain_failed_authentication(BrokerId client, BrokerId server, const Error& error);
-bool is_failed_authentication(const Problem& problem, BrokerId client, BrokerId server);
 // A client cannot connect to the advertised address of a broker.
 Problem explain_unreachable(BrokerId broker, std::string_view host, int32_t port,
                             const Error& error);

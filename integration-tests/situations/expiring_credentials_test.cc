@@ -56,14 +56,14 @@ class ExpiringCredentials : public testing::Test {
              .tokens = security.tokens},
             [](const std::string&) {}};
   }
-  void expect_finding(const std::string& words) {
-    EXPECT_THAT(await_problem(*cluster, 3, "authentication-fails", "broker 1", words).cause,
+  void expect_finding(const std::string& words, const std::string& subject = "broker 1") {
+    EXPECT_THAT(await_problem(*cluster, 3, "authentication-fails", subject, words).cause,
                 HasSubstr(words));
   }
   void expect_recovery() {
     EXPECT_EQ(produce(cluster->bootstrap(), {}, "t"), RdKafka::ERR_NO_ERROR);
     EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
-      return !problem_told_by(*cluster, 3, "authentication-fails", "broker 1");
+      return cluster->explanation().find("authentication-fails") == std::string::npos;
     }));
   }
   std::string path(const std::string& file) const { return files.directory() + "/" + file; }
@@ -101,7 +101,7 @@ TEST_F(ExpiringCredentials, BrokersAndToolsOutlastAnOutageOfTheIdentityProvider)
     EXPECT_TRUE(is_retriable(response.code())) << response.error().message;
     return response.error().message.find("the token has expired") != std::string::npos;
   }));
-  expect_finding("the token has expired");
+  expect_finding("the token has expired", "broker 3");
 
   issue(3600);
   EXPECT_TRUE(tool.await_metadata());

@@ -103,11 +103,11 @@ TEST(Kerberos, BrokersExplainAnOutageOfTheKdcAndRecover) {
   options.keys["connections.max.reauth.ms"] = "3000";
   LocalCluster cluster(options);
   realm.stop_kdc();
-  const Problem problem = await_problem(cluster, 1, "authentication-fails", "broker 2", "KDC");
+  const Problem problem = await_problem(cluster, 1, "authentication-fails", "broker 1", "KDC");
   EXPECT_NE(problem.cause.find("KDC"), std::string::npos) << cluster.explanation();
   realm.start_kdc();
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
-    return !problem_told_by(cluster, 1, "authentication-fails", "broker 2");
+    return !problem_told_by(cluster, 1, "authentication-fails", "broker 1");
   })) << cluster.explanation();
 }
 

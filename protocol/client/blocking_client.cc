@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <future>
 
+#include "protocol/client/authentication_error.h"
 #include "protocol/client/port_probe.h"
 #include "protocol/messages/find_coordinator.h"
 
@@ -79,6 +80,8 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
     const ErrorCode code = connection.code();
     if (code == ErrorCode::SASL_AUTHENTICATION_FAILED || code == ErrorCode::UNSUPPORTED_SASL_MECHANISM || code == ErrorCode::INVALID_CONFIG)
       return connection.error();
+    // A missing token is missing for every server. A Kerberos ticket may be missing for only one.
+    if (settings_.tokens && connection.error().message.find(kNoCredential) != std::string::npos) return connection.error();
     if (i < first_attempts && now() - began >= first_timeout)
       candidates.push_back(address);
     else
