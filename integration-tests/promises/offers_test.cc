@@ -125,7 +125,7 @@ void add_scripts(Offers& offers) {
   }
 }
 
-// Quokka's own commands have no scripts.
+// Adds the options of commands such as `quokka link`, which have no script for add_scripts().
 void add_commands(Offers& offers) {
   static const std::regex option("(?:^|\n)(--[a-z.-]+(?: [<\\[][A-Za-z]+[>\\]])?)");
   const std::string tools = program_directory() + "/quokka-tools";

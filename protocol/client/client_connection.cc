@@ -84,7 +84,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     back_off();
   }
 
-  // Requests that come meanwhile wait for the next attempt.
+  // Requests that are sent during the backoff wait for the next connection attempt.
   void back_off() {
     state = State::backing_off;
     connection.call_after(backoff.next_delay(), [this] {
