@@ -52,7 +52,7 @@ Status BatchReader::encode_frame() {
 
 void BatchReader::ask(MonoTime began) {
   store_be(frame_.data() + offset_at_, next_.value);
-  connection_->send(frame_, began);
+  connection_->send_borrowed(frame_, began);
 }
 
 void BatchReader::on_answer(Bytes answer, MonoTime began) {

@@ -45,7 +45,7 @@ class Storm {
       connections_.push_back(std::make_unique<FrameConnection>(
           std::move(*stream), [this](Bytes, MonoTime since) { on_answer(since); },
           [this](const Error& error) { run_.fail(error); }));
-      connections_.back()->send(frame_, began);
+      connections_.back()->send_borrowed(frame_, began);
       connections_.back()->flush();
     });
   }

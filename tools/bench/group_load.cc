@@ -63,8 +63,7 @@ class MemberConnection {
   void send(const Request& request, int16_t version) {
     auto frame = frame_of(request, version, run_.settings().client.client_id);
     if (!frame) return run_.fail(frame.error());
-    frame_ = std::move(*frame);
-    connection_.send(frame_, run_.loop().now());
+    connection_.send(*std::move(frame), run_.loop().now());
     connection_.flush();
   }
 
@@ -108,7 +107,6 @@ class MemberConnection {
   const LoadedGroup& group_;
   const std::function<void()> on_assigned_;
   GroupMemberCore member_;
-  std::vector<uint8_t> frame_;  // Of the request in flight.
   FrameConnection connection_;
   bool has_partitions_ = false;
   MonoTime due_{};  // Of the next heartbeat, or the next attempt to join.

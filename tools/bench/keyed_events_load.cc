@@ -47,7 +47,6 @@ struct EventPartition {
 // The producer's and the consumer's connection to one broker.
 struct EventLeader {
   struct Request {
-    std::vector<uint8_t> frame;
     const EventPartition* partition;
     Offset base_offset;  // the offset that the broker must assign
   };
@@ -81,7 +80,7 @@ class KeyedEvents {
     total_ = std::max<int64_t>(schedule.count_due(run_.began() + settings.duration) - 1, 1);
     last_read_ = run_.began();
     for (auto& [address, leader] : leaders_) {
-      leader.consumer->send(leader.fetch.next_poll(), run_.began());
+      leader.consumer->send_borrowed(leader.fetch.next_poll(), run_.began());
       leader.consumer->flush();
     }
     int64_t queued = 0;
@@ -179,9 +178,9 @@ class KeyedEvents {
       Result<std::vector<uint8_t>> frame = take_request(partition);
       if (!frame) return run_.fail(frame.error());
       if (partition.unsent > 0) leader.lingering.push_back(&partition);
-      leader.in_flight.push_back({std::move(*frame), &partition, base_offset});
+      leader.in_flight.push_back({&partition, base_offset});
       ++acknowledgements_due_;
-      leader.producer->send(leader.in_flight.back().frame, oldest);
+      leader.producer->send(*std::move(frame), oldest);
       leader.producer->flush();
     }
   }
@@ -238,7 +237,7 @@ class KeyedEvents {
       if (const Status read = consume(partitions_[number], records, now); !read)
         return run_.fail(read.error());
     }
-    if (read_ < total_) leader.consumer->send(leader.fetch.next_poll(), now);
+    if (read_ < total_) leader.consumer->send_borrowed(leader.fetch.next_poll(), now);
   }
 
   Status consume(EventPartition& partition, Bytes records, MonoTime now) {

@@ -44,7 +44,7 @@ class ProduceReplay {
             [&run](const Error& error) { run.fail(error); }) {}
 
   // Call flush() next, except from within `on_written`.
-  void send(MonoTime began) { connection_.send(request_.frame(), began); }
+  void send(MonoTime began) { connection_.send_borrowed(request_.frame(), began); }
   void flush() { connection_.flush(); }
   size_t unanswered() const { return connection_.unanswered(); }
 

@@ -60,12 +60,10 @@ QueueConsumer::QueueConsumer(LoadRun& run, QueuePass& pass, int16_t fetch_versio
           [&run](const Error& error) { run.fail(error); }) {}
 
 template <class Request>
-void QueueConsumer::send(FrameConnection& connection, std::vector<uint8_t>& frame,
-                         const Request& request, int16_t version) {
+void QueueConsumer::send(FrameConnection& connection, const Request& request, int16_t version) {
   auto encoded = frame_of(request, version, run_.settings().client.client_id);
   if (!encoded) return run_.fail(encoded.error());
-  frame = *std::move(encoded);
-  connection.send(frame, run_.loop().now());
+  connection.send(*std::move(encoded), run_.loop().now());
   connection.flush();
 }
 
@@ -73,9 +71,9 @@ void QueueConsumer::on_tick(MonoTime now) {
   if (coordinator_.unanswered() > 0 || state_ == State::left) return;
   if (state_ == State::closed) {
     state_ = State::left;
-    send(coordinator_, heartbeat_frame_, member_.leave(), queue_consumer::kHeartbeatVersion);
+    send(coordinator_, member_.leave(), queue_consumer::kHeartbeatVersion);
   } else if (now >= heartbeat_due_) {
-    send(coordinator_, heartbeat_frame_, member_.heartbeat(), queue_consumer::kHeartbeatVersion);
+    send(coordinator_, member_.heartbeat(), queue_consumer::kHeartbeatVersion);
   }
 }
 
@@ -98,11 +96,10 @@ void QueueConsumer::fetch() {
   share_client::FetchLimits limits;
   limits.bytes_max = run_.settings().fetch_bytes;
   if (!pass_.is_ending)
-    return send(leader_, leader_frame_, session_.fetch(member_.assignment(), limits),
-                fetch_version_);
+    return send(leader_, session_.fetch(member_.assignment(), limits), fetch_version_);
   state_ = State::closing;
   // ShareAcknowledge has the same versions as ShareFetch.
-  send(leader_, leader_frame_, session_.close(), fetch_version_);
+  send(leader_, session_.close(), fetch_version_);
 }
 
 Status QueueConsumer::on_fetched(Bytes response, MonoTime began) {

@@ -46,8 +46,7 @@ class QueueConsumer {
   };
 
   template <class Request>
-  void send(FrameConnection& connection, std::vector<uint8_t>& frame, const Request& request,
-            int16_t version);
+  void send(FrameConnection& connection, const Request& request, int16_t version);
   void fetch();
   Status on_heartbeat(Bytes response);
   Status on_fetched(Bytes response, MonoTime began);
@@ -62,8 +61,7 @@ class QueueConsumer {
   State state_ = State::consuming;
   bool has_session_ = false;
   MonoTime heartbeat_due_{};
-  std::vector<Range> acknowledged_;                      // in the request in flight
-  std::vector<uint8_t> heartbeat_frame_, leader_frame_;  // of the requests in flight
+  std::vector<Range> acknowledged_;  // in the request in flight
   FrameConnection coordinator_, leader_;
 };
 

@@ -30,7 +30,7 @@ class SessionlessFetch {
 
   // `position` is the partition's position in the list that encode_once() was given.
   void seek(size_t position, Offset next);
-  // Returns the next request for a FrameConnection. It is valid until the next call.
+  // Returns the next request for a FrameConnection. The next call changes it in place.
   Bytes next_poll();
   // Returns the partitions that have records. `response` begins with its header. Fails if it has
   // an error code, is malformed, or has another number of partitions than the request.

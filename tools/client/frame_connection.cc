@@ -16,30 +16,30 @@ FrameConnection::FrameConnection(std::unique_ptr<Stream> stream, OnAnswer on_ans
   read_more();
 }
 
-void FrameConnection::send(Bytes frame, MonoTime began) {
-  Request& request = unanswered_.emplace_back();
-  std::memcpy(request.head.data(), frame.data(), kHeadBytes);
-  store_be(request.head.data() + kCorrelationAt, next_correlation_);
-  request.rest = frame.subspan(kHeadBytes);
-  request.began = began;
-  request.correlation = next_correlation_;
+void FrameConnection::send(std::vector<uint8_t> frame, MonoTime began) {
+  send_borrowed(frame, began);
+  unsent_.back().owned = std::move(frame);
+}
+
+void FrameConnection::send_borrowed(Bytes frame, MonoTime began) {
+  Frame& queued = unsent_.emplace_back();
+  std::memcpy(queued.head.data(), frame.data(), kHeadBytes);
+  store_be(queued.head.data() + kCorrelationAt, next_correlation_);
+  queued.rest = frame.subspan(kHeadBytes);
+  unanswered_.push_back({began, next_correlation_});
   next_correlation_ = next_correlation_ == INT32_MAX ? 0 : next_correlation_ + 1;
-  ++unsent_;
 }
 
 void FrameConnection::flush() {
-  if (is_writing_ || unsent_ == 0) return;
+  if (!writing_.empty() || unsent_.empty()) return;
+  writing_.swap(unsent_);
   pieces_.clear();
-  heads_.clear();
-  heads_.reserve(unsent_);
-  for (auto request = unanswered_.end() - static_cast<std::ptrdiff_t>(std::exchange(unsent_, 0));
-       request != unanswered_.end(); ++request) {
-    pieces_.emplace_back(heads_.emplace_back(request->head));
-    pieces_.push_back(request->rest);
+  for (const Frame& frame : writing_) {
+    pieces_.emplace_back(frame.head);
+    pieces_.push_back(frame.rest);
   }
-  is_writing_ = true;
   stream_->write(pieces_, [this](const Status& written) {
-    is_writing_ = false;
+    writing_.clear();
     // A failed write needs no handling, because the read detects and reports the lost connection.
     if (written) flush();
   });
@@ -73,7 +73,7 @@ void FrameConnection::on_read(size_t count) {
     const size_t whole = 4 + static_cast<size_t>(length);
     if (end_ - begin_ < whole) break;
     const Bytes answer = Bytes(inbox_).subspan(begin_ + 4, whole - 4);
-    if (unanswered_.size() == unsent_ ||
+    if (unanswered_.size() == unsent_.size() ||
         unanswered_.front().correlation != load_be<int32_t>(answer.data()))
       return on_lost_({ErrorCode::NETWORK_EXCEPTION,
                        "an answer came that does not belong to the oldest request"});

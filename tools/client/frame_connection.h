@@ -68,18 +68,23 @@ class FrameConnection {
 
   FrameConnection(std::unique_ptr<Stream> stream, OnAnswer on_answer, OnLost on_lost);
 
-  // Queues a request until flush(). `frame` comes from frame_of(). It must stay alive and
-  // unchanged, except for its correlation id, until the response has arrived.
-  void send(Bytes frame, MonoTime began);
+  // Queues a request until flush(). `frame` comes from frame_of().
+  void send(std::vector<uint8_t> frame, MonoTime began);
+  // Does the same for a frame that is sent many times. It must stay unchanged until the response
+  // has arrived, and outlive the connection, because a faulty server may respond during the write.
+  void send_borrowed(Bytes frame, MonoTime began);
   void flush();
   size_t unanswered() const { return unanswered_.size(); }
 
  private:
   // A frame begins with its length, API key, version and correlation id.
   static constexpr size_t kCorrelationAt = 8, kHeadBytes = 12;
-  struct Request {
+  struct Frame {
     std::array<uint8_t, kHeadBytes> head;
     Bytes rest;
+    std::vector<uint8_t> owned;  // holds `rest`, unless that is borrowed
+  };
+  struct Request {
     MonoTime began;
     int32_t correlation;
   };
@@ -91,12 +96,10 @@ class FrameConnection {
   const OnAnswer on_answer_;
   const OnLost on_lost_;
   std::deque<Request> unanswered_;
-  size_t unsent_ = 0;  // this many requests at the end of unanswered_ are not written yet
-  bool is_writing_ = false;
+  std::vector<Frame> unsent_;   // of the last requests of unanswered_
+  std::vector<Frame> writing_;  // of the pending write
   int32_t next_correlation_ = 0;
   std::vector<Bytes> pieces_;
-  // The write has its own copies, because an early response removes its request.
-  std::vector<std::array<uint8_t, kHeadBytes>> heads_;
   std::vector<uint8_t> inbox_;
   // The range of inbox_ that has been received but not handled yet.
   size_t begin_ = 0, end_ = 0;
