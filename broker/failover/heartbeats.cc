@@ -9,7 +9,6 @@
 #include "coord/failover/witness_ring.h"
 #include "protocol/base/log.h"
 #include "protocol/base/timer_grid.h"
-#include "protocol/client/authentication_error.h"
 
 namespace quokka {
 namespace {

@@ -13,7 +13,6 @@
 #include "coord/causes/problem_messages.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/znodes/paths.h"
-#include "protocol/client/authentication_error.h"
 #include "protocol/messages/describe_cluster.h"
 
 namespace quokka {

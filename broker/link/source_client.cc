@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "broker/link/source_credentials.h"
-#include "protocol/client/authentication_error.h"
 #include "protocol/client/by_topic.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"
@@ -89,7 +88,8 @@ Error SourceClient::unreachable(const Error& cause) {
   const bool is_rejected = is_authentication_error(cause);
   return {cause.code,
           (is_rejected ? "Cannot authenticate to the source: " : "Cannot reach the source: ") +
-              cause.message + (cause.message.ends_with('.') ? "" : ".")};
+              cause.message + (cause.message.ends_with('.') ? "" : "."),
+          cause.authentication};
 }
 
 std::unique_ptr<ClientConnection> SourceClient::open_connection(const HostPort& broker,

@@ -4,8 +4,6 @@
 
 #include <string>
 
-#include "protocol/client/authentication_error.h"
-
 namespace quokka {
 namespace {
 
@@ -15,15 +13,15 @@ constexpr char kAuthenticationFails[] = "authentication-fails";
 
 Problem explain_failed_authentication(BrokerId client, BrokerId server, const Error& error) {
   const std::string cause = error.message + (error.message.ends_with('.') ? "" : ".");
-  // Without the server's address, the findings about all servers become one.
-  if (const size_t at = cause.find(kNoCredential); at != std::string::npos)
+  // This finding does not name the server, so that those about all servers become one.
+  if (error.authentication == AuthenticationFailure::no_credential)
     return {kAuthenticationFails,
             Severity::error,
             brokers_text({client}),
             std::nullopt,
             fmt::format("Broker {} cannot authenticate to other brokers, so it cannot replicate, "
                         "and writes with acks=all may wait or fail. It has {}",
-                        client.value, cause.substr(at)),
+                        client.value, cause),
             "Check the identity provider or KDC, and this broker's client secret or keytab. An "
             "outage of the issuer affects the other brokers too. The broker retries by itself."};
   return {kAuthenticationFails,

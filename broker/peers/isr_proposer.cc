@@ -167,14 +167,15 @@ void IsrProposer::send(Items items) {
                                        [this, items = std::move(items)](Result<Answer<AlterPartitionResponse>> answer) mutable {
                                          in_flight_ = false;
                                          const ErrorCode error = answer ? answer->message.error_code : answer.code();
+                                         if (error != ErrorCode::NONE)
+                                           log_warn_every(Duration::seconds(10), "Failed to update the ISR of {} partitions: AlterPartition to the controller failed ({}{}). Retrying",
+                                                          items.size(), name(error), answer ? "" : ": " + answer.error().message);
                                          on_answer(std::move(items), error, answer ? &answer->message : nullptr);
                                        });
 }
 
 void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionResponse* response) {
   if (error != ErrorCode::NONE || response == nullptr) {
-    log_warn_every(Duration::seconds(10), "Failed to update the ISR of {} partitions: AlterPartition to the controller failed ({}). Retrying",
-                   items.size(), name(error));
     flush_later();
     for (auto& [name, item] : items)
       item.partition->on_isr_written(item.proposal, guard_on("H12 b") ? ProposalOutcome::unknown : ProposalOutcome::superseded, std::nullopt);

@@ -150,9 +150,16 @@ TEST_F(ExpiringCredentials, BrokersAndToolsPickUpTheSuccessorOfAnExpiredCertific
       " && openssl pkey -in broker.pem > own.pem && openssl x509 -x509toreq -in broker.pem"
       " -key broker.pem -copy_extensions copy | openssl x509 -req -copy_extensions copy"
       " -days -1 -CA authority.pem -CAkey authority.key >> own.pem");
+  BlockingClient running_tool = tool_with({{"security.protocol", "SSL"},
+                                           {"ssl.keystore.location", files.broker()},
+                                           {"ssl.truststore.location", files.authority()}});
+  ASSERT_TRUE(running_tool.await_metadata());
   cluster->stop_broker(1);
   cluster->start_broker(1, {{"ssl.keystore.location", path("own.pem")}});
   expect_finding("expired");
+  const Error rejection = running_tool.broker(BrokerId(1)).error();
+  EXPECT_THAT(rejection.message, HasSubstr("has expired"));
+  EXPECT_TRUE(is_retriable(rejection.code));
   BlockingClient tool = tool_with({{"security.protocol", "SSL"},
                                    {"ssl.keystore.location", path("own.pem")},
                                    {"ssl.truststore.location", files.authority()}});
@@ -160,6 +167,7 @@ TEST_F(ExpiringCredentials, BrokersAndToolsPickUpTheSuccessorOfAnExpiredCertific
   shell_or_throw("cd " + files.directory() + " && cp broker.pem new.pem && mv new.pem own.pem");
   expect_recovery();
   EXPECT_TRUE(tool.await_metadata());
+  EXPECT_TRUE(running_tool.broker(BrokerId(1)));
 }
 
 }  // namespace

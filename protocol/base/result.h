@@ -11,12 +11,24 @@
 
 namespace quokka {
 
+// Why a client and a server that can reach each other have failed to authenticate. The error code
+// cannot say this, because it is NETWORK_EXCEPTION whenever a retry may succeed.
+enum class AuthenticationFailure : uint8_t {
+  none,
+  no_credential,  // the client has no valid token or ticket to present
+  rejected,       // one side does not accept the other's credential
+  expired_server_certificate,
+};
+
 // What went wrong: the code that goes to a peer and a sentence for a person (what happened, to which topic, partition,
 // client or file, and what to do).
 struct [[nodiscard]] Error {
   ErrorCode code = ErrorCode::UNKNOWN_SERVER_ERROR;
   std::string message;
+  AuthenticationFailure authentication = AuthenticationFailure::none;
 };
+
+inline bool is_authentication_error(const Error& error) { return error.authentication != AuthenticationFailure::none; }
 
 // For settings, options and arguments that people gave.
 inline Error invalid_config(std::string message) { return {ErrorCode::INVALID_CONFIG, std::move(message)}; }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <future>
 
-#include "protocol/client/authentication_error.h"
 #include "protocol/client/port_probe.h"
 #include "protocol/messages/find_coordinator.h"
 
@@ -27,8 +26,8 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPo
   auto connection = BlockingConnection::open(loop_, streams, std::move(settings));
   has_connected_ = has_connected_ || connection.ok();
   // A running tool waits for a server to replace its expired certificate.
-  if (has_connected_ && connection.code() == ErrorCode::INVALID_CONFIG && connection.error().message.find("has expired") != std::string::npos)
-    return Error{ErrorCode::NETWORK_EXCEPTION, connection.error().message};
+  if (has_connected_ && !connection && connection.error().authentication == AuthenticationFailure::expired_server_certificate)
+    return Error{ErrorCode::NETWORK_EXCEPTION, connection.error().message, connection.error().authentication};
   if (!connection.ok() || sasl_streams_ || !(*connection)->serves(ApiKey::SASL_HANDSHAKE)) return connection;
   // A SASL listener responds to ApiVersions, and closes the connection at any other request.
   (*connection)->check_first_loss_with([this, address]() -> Status {
@@ -81,7 +80,7 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
     if (code == ErrorCode::SASL_AUTHENTICATION_FAILED || code == ErrorCode::UNSUPPORTED_SASL_MECHANISM || code == ErrorCode::INVALID_CONFIG)
       return connection.error();
     // A missing token is missing for every server. A Kerberos ticket may be missing for only one.
-    if (settings_.tokens && connection.error().message.find(kNoCredential) != std::string::npos) return connection.error();
+    if (settings_.tokens && connection.error().authentication == AuthenticationFailure::no_credential) return connection.error();
     if (i < first_attempts && now() - began >= first_timeout)
       candidates.push_back(address);
     else

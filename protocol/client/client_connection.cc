@@ -8,7 +8,6 @@
 #include "protocol/base/backoff.h"
 #include "protocol/base/bytes.h"
 #include "protocol/base/scope.h"
-#include "protocol/client/authentication_error.h"
 #include "protocol/client/host_port.h"
 #include "protocol/messages/api_table.h"
 #include "protocol/messages/headers.h"
@@ -79,7 +78,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
 
   void on_connect_failed(const Error& error) {
     ++connect_timeout.failures;
-    authentication_failure = is_authentication_error(error) ? "; the last attempt to connect failed: " + error.message : "";
+    authentication_failure = is_authentication_error(error) ? std::optional(error) : std::nullopt;
     fail_all(error);
     back_off();
   }
@@ -97,7 +96,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
     stream = std::move(connected);
     state = State::connected;
     connect_timeout.reset();
-    authentication_failure.clear();
+    authentication_failure.reset();
     if (!was_closed_unheard) backoff.reset();
     frame.clear();
     filled = 0;
@@ -156,7 +155,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   void read_more() {
     if (frame.size() - filled < kReadAhead / 4) frame.resize(std::max(filled + kReadAhead, wanted()));
     stream->read_some(MutableBytes(frame).subspan(filled), connection.bind([this](Result<size_t> got) {
-      if (!got) return lose({got.code(), got.error().message + (is_authentication_error(got.error()) ? "" : hint())});
+      if (!got) return lose(is_authentication_error(got.error()) ? got.error() : Error{got.code(), got.error().message + hint()});
       *got == 0 ? on_end() : on_read(*got);
     }));
   }
@@ -274,7 +273,9 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
         ++at;
         continue;
       }
-      later(std::move(at->on_answer), Error{ErrorCode::REQUEST_TIMED_OUT, name() + ": not sent within the time allowed" + authentication_failure});
+      Error error = authentication_failure.value_or(Error{.message = name() + ": not sent within the time allowed"});
+      error.code = ErrorCode::REQUEST_TIMED_OUT;
+      later(std::move(at->on_answer), std::move(error));
       at = waiting.erase(at);
     }
     std::optional<MonoTime> next;
@@ -296,7 +297,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   std::unique_ptr<Stream> stream;
   bool writing = false;
   bool has_heard = false;  // anything on this connection
-  std::string authentication_failure;  // explains the timeouts during the next attempt, which may wait for the same KDC
+  std::optional<Error> authentication_failure;  // explains the timeouts during the next attempt, which may wait for the same KDC
   bool was_closed_unheard = false;  // the last connection ended before its first response
   int32_t next_correlation = 0;
   std::deque<Pending> waiting;

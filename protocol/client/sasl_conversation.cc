@@ -18,6 +18,10 @@ namespace {
 constexpr int16_t kSaslVersion = 1;
 constexpr size_t kSaslArenaBytesMax = 64 << 10;
 
+Error rejection(ErrorCode code, std::string message) {
+  return {code, std::move(message), AuthenticationFailure::rejected};
+}
+
 }  // namespace
 
 SaslConversation::SaslConversation(std::string mechanism, std::unique_ptr<SaslClient> client,
@@ -56,10 +60,11 @@ Status SaslConversation::on_handshake(Bytes body) {
   if (!response) return malformed();
   if (response->error_code == ErrorCode::NONE) return send_token(client_->begin());
   if (response->error_code == ErrorCode::ILLEGAL_SASL_STATE)
-    return Error{response->error_code, server_ + " is a listener without SASL"};
+    return rejection(response->error_code, server_ + " is a listener without SASL");
   const std::string offered = joined(response->mechanisms, ", ");
-  return Error{response->error_code, server_ + " does not offer the SASL mechanism " + mechanism_ +
-                                         (offered.empty() ? "" : ", but " + offered)};
+  return rejection(response->error_code, server_ + " does not offer the SASL mechanism " +
+                                             mechanism_ +
+                                             (offered.empty() ? "" : ", but " + offered));
 }
 
 Status SaslConversation::on_challenge(Bytes body) {
@@ -67,11 +72,11 @@ Status SaslConversation::on_challenge(Bytes body) {
   const auto response = decode<SaslAuthenticateResponse>(body, kSaslVersion, arena);
   if (!response) return malformed();
   if (response->error_code != ErrorCode::NONE)
-    return Error{
+    return rejection(
         response->error_code,
-        server_ + ": " + std::string(response->error_message.value_or("authentication failed"))};
+        server_ + ": " + std::string(response->error_message.value_or("authentication failed")));
   const Result<std::string> token = client_->next(text_of(response->auth_bytes));
-  if (!token) return Error{token.code(), server_ + ": " + token.error().message};
+  if (!token) return rejection(token.code(), server_ + ": " + token.error().message);
   if (!client_->is_complete()) return send_token(*token);
   session_lifetime_ = Duration::millis(std::max<int64_t>(response->session_lifetime_ms, 0));
   return {};
@@ -79,8 +84,8 @@ Status SaslConversation::on_challenge(Bytes body) {
 
 Status SaslConversation::send_token(const std::string& token) {
   if (++rounds_ > kRoundsMax)
-    return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
-                 server_ + ": the broker keeps sending SASL challenges"};
+    return rejection(ErrorCode::SASL_AUTHENTICATION_FAILED,
+                     server_ + ": the broker keeps sending SASL challenges");
   SaslAuthenticateRequest authenticate;
   authenticate.auth_bytes = bytes_of(token);
   set_request(authenticate);

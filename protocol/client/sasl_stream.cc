@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "protocol/client/authentication_error.h"
-
 namespace quokka {
 namespace {
 
@@ -16,9 +14,9 @@ constexpr char kNotASaslResponse[] =
 
 }  // namespace
 
-Error SaslIdentity::no_credential(const HostPort& server, const std::string& cause) const {
+Error SaslIdentity::no_credential(const std::string& cause) const {
   return {has_authenticated ? ErrorCode::NETWORK_EXCEPTION : ErrorCode::SASL_AUTHENTICATION_FAILED,
-          server.str() + ": " + std::string(kNoCredential) + ": " + cause};
+          "no valid credential: " + cause, AuthenticationFailure::no_credential};
 }
 
 SaslStream::SaslStream(std::unique_ptr<Stream> inner, Loop& loop,
@@ -33,7 +31,7 @@ void SaslStream::authenticate(MonoTime deadline, Function<void(Status)> done) {
   into_ = own_buffer_;
   timer_.call_at(deadline, [this] {
     fail(is_fetching_credential_
-             ? identity_->no_credential(server_, "the Kerberos KDC does not respond")
+             ? identity_->no_credential("the Kerberos KDC does not respond")
              : failure("the broker did not answer the authentication within the time allowed"));
   });
   fetch_credential();
@@ -138,7 +136,7 @@ void SaslStream::on_credential(const std::string& mechanism,
   else if (now < usable_until_)
     renew_at_ = now + kRenewalIntervalMin;
   else
-    fail(identity_->no_credential(server_, client.error().message));
+    fail(identity_->no_credential(client.error().message));
 }
 
 void SaslStream::on_sasl_response(Bytes body) {
@@ -146,7 +144,8 @@ void SaslStream::on_sasl_response(Bytes body) {
     if (on_authenticated_) return fail(accepted.error());
     // A new connection may still succeed, for example if the client now has another principal.
     return fail({ErrorCode::NETWORK_EXCEPTION,
-                 std::string(kReauthenticationFailed) + " at " + accepted.error().message});
+                 "re-authentication failed at " + accepted.error().message,
+                 accepted.error().authentication});
   }
   if (const std::optional<Duration> lifetime = conversation_->session_lifetime())
     begin_session(*lifetime > Duration() ? *lifetime : Duration{Duration::us_max});

@@ -27,7 +27,7 @@ struct SaslIdentity {
 
   // Before the first success, a missing credential is probably a config error, and ends a tool.
   // Later it is probably an outage of the issuer, so the error is retriable.
-  Error no_credential(const HostPort& server, const std::string& cause) const;
+  Error no_credential(const std::string& cause) const;
 };
 
 // As in Kafka's client, a write starts the re-authentication and waits for it. An idle connection

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "protocol/base/testing/manual_loop.h"
-#include "protocol/client/authentication_error.h"
 #include "protocol/client/client_connection.h"
+#include "protocol/client/sasl_conversation.h"
 #include "protocol/client/sasl_streams.h"
 #include "protocol/client/testing/erratic_server.h"
 
@@ -119,6 +119,22 @@ TEST(SaslStream, AClientBacksOffFromAServerThatClosesEachConnection) {
   client.server.needs_sasl = true;
   EXPECT_FALSE(client.works_for(Duration::seconds(20)));
   EXPECT_LT(client.server.connections, 30);
+}
+
+TEST(SaslConversation, EndsIfTheServerKeepsSendingChallenges) {
+  struct EndlessMechanism final : SaslClient {
+    std::string begin() override { return "token"; }
+    Result<std::string> next(std::string_view) override { return begin(); }
+    bool is_complete() const override { return false; }
+  };
+  SaslConversation conversation("GSSAPI", std::make_unique<EndlessMechanism>(), "test", "b", 0);
+  // All fields of these responses are zero or empty.
+  const std::array<uint8_t, 6> handshake{};
+  const std::array<uint8_t, 16> challenge{};
+  ASSERT_TRUE(conversation.on_response(handshake));
+  for (int round = 1; round < SaslConversation::kRoundsMax; ++round)
+    ASSERT_TRUE(conversation.on_response(challenge));
+  EXPECT_EQ(conversation.on_response(challenge).code(), ErrorCode::SASL_AUTHENTICATION_FAILED);
 }
 
 TEST(SaslStream, EveryRequestEndsOnceWhateverTheServerDoes) {

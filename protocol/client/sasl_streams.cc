@@ -20,7 +20,7 @@ void SaslStreams::connect(const std::string& host, uint16_t port, Duration timeo
   const HostPort server{host, port};
   const std::string problem = identity_->login()->problem_at(scope_.loop().wall_now());
   if (!problem.empty())
-    return scope_.post([error = identity_->no_credential(server, problem),
+    return scope_.post([error = identity_->no_credential(problem),
                         done = std::move(done)]() mutable { done(std::move(error)); });
   auto on_connected = [this, server, deadline = scope_.loop().now() + timeout,
                        done = std::move(done)](Result<std::unique_ptr<Stream>> connected) mutable {

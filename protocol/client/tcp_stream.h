@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "protocol/base/scope.h"
-#include "protocol/client/authentication_error.h"
 #include "protocol/client/stream.h"
 #include "protocol/security/tls_client.h"
 
@@ -29,7 +28,9 @@ inline bool rejects_certificate(const boost::system::error_code& error) {
 // With TLS 1.3, a client learns only after its handshake that its certificate was rejected.
 inline Error network_error(const std::string& where, const boost::system::error_code& error) {
   if (!rejects_certificate(error)) return network_error(where, error.message());
-  return network_error(where, std::string(kCertificateRejected) + ": " + error.message());
+  return {ErrorCode::NETWORK_EXCEPTION,
+          where + ": the server rejects the TLS certificate: " + error.message(),
+          AuthenticationFailure::rejected};
 }
 
 // `Socket` is an Asio socket, or an Asio TLS stream that has completed its handshake.

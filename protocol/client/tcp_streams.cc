@@ -92,7 +92,7 @@ struct Attempt : std::enable_shared_from_this<Attempt> {
       if (!error) return self->finish({});
       if (rejects_certificate(error)) return self->finish(network_error(self->name + ": SSL handshake failed", error));
       const Error failed = explain_failed_handshake(self->secured->native_handle(), error.message());
-      self->finish(Error{failed.code, self->name + ": " + failed.message});
+      self->finish(Error{failed.code, self->name + ": " + failed.message, failed.authentication});
     });
   }
 

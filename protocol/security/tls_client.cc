@@ -63,10 +63,14 @@ Error explain_failed_handshake(const ssl_st* session, const std::string& error) 
       text +=
           ". ZooKeeper's Java client also accepts a name from reverse DNS, which is insecure. "
           "Write that name into zookeeper.connect";
-    return invalid_config(text);
+    return {ErrorCode::INVALID_CONFIG, text, AuthenticationFailure::rejected};
   }
-  return invalid_config("SSL handshake failed: the server's certificate is not trusted (" + why +
-                        "). Check that it is valid, and that ssl.truststore.location has its CA");
+  return {ErrorCode::INVALID_CONFIG,
+          "SSL handshake failed: the server's certificate is not trusted (" + why +
+              "). Check that it is valid, and that ssl.truststore.location has its CA",
+          verified == X509_V_ERR_CERT_HAS_EXPIRED
+              ? AuthenticationFailure::expired_server_certificate
+              : AuthenticationFailure::rejected};
 }
 
 bool is_certificate_alert(int openssl_error) {
