@@ -450,6 +450,24 @@ std::vector<std::string> die_at(size_t operation, Death death) {
   return dying->names();
 }
 
+// These two files are part of format version 4, and its recorded clusters do not have them.
+TEST(StoredLogMove, TheReplacementAndThePurgedOffsetOfFormatVersion4AreRead) {
+  MemoryDisk disk;
+  {
+    TwoDisks broker(disk);
+    ASSERT_TRUE(broker.start() && broker.create("/b"));
+    for (int i = 0; i < 3; ++i) ASSERT_TRUE(broker.append());
+  }
+  ASSERT_TRUE(disk.make_directories("/a/t-0"));
+  ASSERT_TRUE(disk.replace_file("/b/t-0/replaced-directories", bytes_of("/a/t-0\n")));
+  ASSERT_TRUE(disk.replace_file("/b/quokka-purged-offset-checkpoint", bytes_of("0\n1\nt 0 2\n")));
+  TwoDisks broker(disk);
+  ASSERT_TRUE(broker.start() && broker.find());
+  EXPECT_EQ(broker.all().size(), 3u);
+  EXPECT_EQ(broker.log().compaction().purged().end(), Offset(2));
+  EXPECT_FALSE(*disk.exists("/a/t-0"));
+}
+
 TEST_F(LogMoves, H70NoOperationOfAMoveIsTheWrongOneToDieAt) {
   for (const Death death : {Death::killed, Death::power_lost, Death::power_lost_names_kept}) {
     const std::set<std::string> died_at = testing::die_at_each(death, die_at);
