@@ -5,7 +5,7 @@
 ## Each VARIANT is built in build/VARIANT:
 ##   release               the default and the quick start's build; optimizes only the hot code
 ##   shipped               for production and benchmarks; needs ZooKeeper, unless PGO=0
-##   debug gdb             the quickest build, and the same with variables for a debugger
+##   debug gdb             the quickest build, and the same with lines and variables for a debugger
 ##   asan tsan guards      for tests
 ##
 ## Build and install:
@@ -133,10 +133,9 @@ else ifeq ($(VARIANT),asan)
 else ifneq ($(filter debug gdb,$(VARIANT)),)
   # clang, no optimization and no sanitizers. -fstandalone-debug describes libstdc++'s types too.
   CXX := $(CLANGXX)
-  FLAGS += -O0 $(if $(filter gdb,$(VARIANT)),-g -fstandalone-debug,-g1)
+  FLAGS += -O0 $(if $(filter gdb,$(VARIANT)),-g -fstandalone-debug)
   FLAGS += $(CLANG_FLAGS) -Wthread-safety -Werror=thread-safety
-  # GoogleTest names the line of a failure by itself.
-  TEST_CXXFLAGS := -Wno-thread-safety $(if $(filter debug,$(VARIANT)),-g0)
+  TEST_CXXFLAGS := -Wno-thread-safety
 else ifeq ($(VARIANT),tsan)
   CXX := $(CLANGXX)
   DEFINES += -DQUOKKA_SANITIZED
@@ -144,9 +143,15 @@ else ifeq ($(VARIANT),tsan)
 else
   $(error VARIANT is one of release, shipped, debug, gdb, asan, tsan, guards; not '$(VARIANT)')
 endif
+# The eighty test programs of the debug build share one library. Linking the archives into each of
+# them would take twice as long.
+ifeq ($(VARIANT),debug)
+  TEST_LIBRARY := $(OUT)/libquokka-test.so
+  FLAGS += -fPIC
+endif
 COMPILER = $(CXX) $(DEFINES) $(CPPFLAGS) $(LANGUAGE_FLAGS) $(WARNINGS) $(FLAGS) $(CXXFLAGS)
 
-# Some forty test programs are linked, and mold takes a tenth of the default linker's time for each.
+# mold takes a tenth of the default linker's time.
 QUICK_LINKER := $(if $(and $(shell command -v mold),$(filter debug gdb asan tsan,$(VARIANT))),-fuse-ld=mold)
 
 SOURCES := $(sort $(shell find protocol coord broker tools integration-tests -name '*.cc' 2>/dev/null))
@@ -289,8 +294,6 @@ $(foreach batch,$(BATCHES),$(if $(findstring |,$(batch)),$(eval $(call batch_rul
 
 ifeq ($(VARIANT),release)
 $(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := $(COLD_OPTIMIZATION)
-else ifeq ($(VARIANT),debug)
-$(call objects,$(filter tools/% integration-tests/%,$(LIBRARY_SOURCES))): OPTIMIZATION := -g0
 else ifeq ($(VARIANT),shipped)
 $(call objects,$(filter-out $(HOT),$(FAKES) $(filter integration-tests/%,$(filter-out $(FAKES),$(LIBRARY_SOURCES))))): \
   OPTIMIZATION := $(COLD_OPTIMIZATION) -Wno-unused-result
@@ -347,7 +350,7 @@ $(foreach r,$(ROOMS),$(eval $(call archive_rule,$(r))))
 # libstdc++ precedes the archives. Otherwise mold takes std::string's functions, which GoogleTest
 # needs, from an arbitrary member, and with it half of the product.
 LINK = @mkdir -p $(@D); echo "link  $@"; $(CXX) $(LANGUAGE_FLAGS) $(FLAGS) $(CXXFLAGS) $(QUICK_LINKER) $(LINK_FLAGS) $(LDFLAGS) \
-  -Wl,--as-needed -o $@ $(filter %.o,$^) $(if $(QUICK_LINKER),-lstdc++) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
+  -Wl,--as-needed -o $@ $(filter %.o $(TEST_LIBRARY),$^) $(if $(QUICK_LINKER),-lstdc++) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 
 HOT_SOURCES := $(filter-out $(FAKES),$(filter $(HOT),$(LIBRARY_SOURCES)))
 ifeq ($(VARIANT) $(PGO),shipped 1)
@@ -369,9 +372,18 @@ $(PORTABLE_PROGRAMS): private LINK_FLAGS += -Wl,--exclude-libs,libssl.a:libcrypt
 # mold runs out of memory on this link.
 $(PORTABLE_PROGRAMS): private QUICK_LINKER :=
 $(PORTABLE_PROGRAMS): private LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
-$(UNIT_PROGRAMS): $(OUT)/%/unit-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(INLINE_CODE) $(TEST_INLINE_CODE) $(ARCHIVES)
+ifdef TEST_LIBRARY
+# Its unused inline functions have undefined references, so it needs lazy binding.
+$(TEST_LIBRARY): $(OUT)/commit.o $(INLINE_CODE) $(TEST_INLINE_CODE) \
+  $(foreach r,$(filter-out integration-tests,$(ROOMS)),$(call library_of,$(r)))
+	$(LINK) $(LIBS) -shared -Wl,-Bsymbolic-functions,-z,lazy,-soname,$(@F)
+$(UNIT_PROGRAMS) $(INTEGRATION_PROGRAMS): private LINK_FLAGS += -Wl,--allow-shlib-undefined \
+  -Wl,-rpath,'$$ORIGIN$(subst $(space),,$(patsubst %,/..,$(subst /, ,$(@D:$(OUT)/%=%))))'
+endif
+TESTED_CODE := $(or $(TEST_LIBRARY),$(INLINE_CODE) $(TEST_INLINE_CODE) $(ARCHIVES))
+$(UNIT_PROGRAMS): $(OUT)/%/unit-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(TESTED_CODE)
 	$(LINK) $(LIBS) -lgtest_main -lgmock -lgtest
-$(INTEGRATION_PROGRAMS): $(OUT)/%/integration-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(INLINE_CODE) $(TEST_INLINE_CODE) $(call archives,$(ROOMS))
+$(INTEGRATION_PROGRAMS): $(OUT)/%/integration-tests: $$(call objects,$$(wildcard $$*/*_test.cc)) $(call archives,integration-tests) $(TESTED_CODE)
 	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest_main -lgmock -lgtest
 # Tests preload these libraries into a broker. They are built without sanitizers, whose runtime
 # would have to be loaded first.

@@ -1,4 +1,4 @@
-// Runs compare.py, the table of security configs and clients, against a ZooKeeper of its own.
+// Runs compare.py, the table of security configs and clients.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -13,10 +13,12 @@ namespace quokka {
 // `arguments` choose the kind of broker.
 inline void expect_recorded_admissions(const std::vector<std::string>& arguments) {
   constexpr int kTimeoutMs = 40 * 60'000;
-  const LocalCluster cluster({.brokers = 0, .has_own_zookeeper = true});
+  const LocalCluster cluster({.brokers = 0});
+  const std::string address = cluster.zookeeper_connect();
+  // Each row creates its own chroot.
   std::vector<std::string> command = {"/usr/bin/env", "python3",
                                       "-B",           "integration-tests/admission/compare.py",
-                                      "--zookeeper",  cluster.zookeeper_connect()};
+                                      "--zookeeper",  address.substr(0, address.find('/'))};
   command.insert(command.end(), arguments.begin(), arguments.end());
   Child table;
   table.start(command, cluster.directory() + "/admission");

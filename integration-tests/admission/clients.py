@@ -2,12 +2,13 @@
 
 import base64
 import contextlib
+import functools
 import hashlib
 import hmac
 import socket
 import ssl
 import struct
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 TIMEOUT_S = 60
 NO_ERROR, SECURITY_DISABLED = 0, 54
@@ -21,7 +22,7 @@ class Client:
     mechanism: str = ""
     user: str = ""
     password: str = ""
-    claims: dict | None = None  # how its JWT differs from a valid one
+    claims: dict | None = field(default=None, hash=False)  # how its JWT differs from a valid one
     connections: int = 1  # all of them must be admitted at the same time
 
 
@@ -104,6 +105,7 @@ def authenticate(connection, client, credentials):
         raise ConnectionError("the token is rejected")  # RFC 7628 reports this in a challenge.
 
 
+@functools.cache
 def tls_context(client, credentials):
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False

@@ -158,13 +158,14 @@ def main():
         for name, setup in list(all_rows.items())[shard_index::shard_count]
         if re.search(arguments.only, name) and (":" not in setup.host or has_ipv6())
     }
+    chain_groups = {setup.chain_group for setup in chosen.values() if setup.chain_group}
     broker = brokers.Kafka(arguments.kafka) if arguments.kafka else brokers.Quokka(arguments.quokka)
     try:
         with (
             tempfile.TemporaryDirectory(prefix="quokka-admission-") as directory,
             ThreadPoolExecutor(broker.threads) as pool,
         ):
-            credentials = Credentials(Path(directory))
+            credentials = Credentials(Path(directory), chain_groups)
             results = dict(
                 zip(
                     chosen,

@@ -62,7 +62,7 @@ def scram_credential(password):
 class Credentials:
     """<name>.crt is a certificate, and <name>.pem is its key followed by its chain."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, chain_groups):
         self.directory = directory
         for name, (issuer, subject, extensions) in CERTIFICATES.items():
             self._issue(name, issuer, subject, extensions)
@@ -79,7 +79,7 @@ class Credentials:
             self.text("encrypted.key") + self.text("broker.chain")
         )
         chain_files = chains.ChainFiles(directory, self._openssl)
-        for group in chains.GROUPS:
+        for group in chain_groups:
             chain_files.write(group)
         self._openssl("genrsa -out other-token.key 2048")
         modulus = bytes.fromhex(

@@ -29,6 +29,7 @@ class Setup:
     jvm_options: tuple = ()
     jaas_file: str = ""
     znodes: dict = field(default_factory=dict)
+    chain_group: str = ""  # the group of chains.py whose files it needs
 
     def having(self, keys=None, **more):
         """A key with the value None is removed."""
@@ -271,6 +272,7 @@ def chain_rows():
     def setup(group, names):
         return MTLS.having(
             {"ssl.truststore.location": f"<dir>/{chains.file_stem(group)}.crt"},
+            chain_group=group,
             clients={
                 name: Client(certificate=f"{chains.file_stem(group, name)}.pem") for name in names
             },

@@ -19,7 +19,6 @@ class FailoverTest : public ClusterFixture<FailoverTest> {
   static ClusterOptions options() {
     ClusterOptions wanted;
     wanted.session_timeout_ms = session_timeout_ms;
-    wanted.tick_ms = tick_ms;
     return wanted;
   }
 
