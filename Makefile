@@ -143,8 +143,8 @@ else ifeq ($(VARIANT),tsan)
 else
   $(error VARIANT is one of release, shipped, debug, gdb, asan, tsan, guards; not '$(VARIANT)')
 endif
-# The eighty test programs of the debug build share one library. Linking the archives into each of
-# them would take twice as long.
+# The test programs of the debug build share one library. Linking the archives into each of them
+# would take twice as long.
 ifeq ($(VARIANT),debug)
   TEST_LIBRARY := $(OUT)/libquokka-test.so
   FLAGS += -fPIC

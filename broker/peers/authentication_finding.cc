@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <string>
 
 namespace quokka {
@@ -9,11 +10,15 @@ namespace {
 
 constexpr char kAuthenticationFails[] = "authentication-fails";
 
+std::string pair_text(BrokerId one, BrokerId other) {
+  return brokers_text({std::min(one, other), std::max(one, other)});
+}
+
 }  // namespace
 
 Problem explain_failed_authentication(BrokerId client, BrokerId server, const Error& error) {
   const std::string cause = error.message + (error.message.ends_with('.') ? "" : ".");
-  // This finding does not name the server, so that those about all servers become one.
+  // The server is left out, so that equal findings for several servers are merged.
   if (error.authentication == AuthenticationFailure::no_credential)
     return {kAuthenticationFails,
             Severity::error,
@@ -26,18 +31,29 @@ Problem explain_failed_authentication(BrokerId client, BrokerId server, const Er
             "outage of the issuer affects the other brokers too. The broker retries by itself."};
   return {kAuthenticationFails,
           Severity::error,
-          brokers_text({server}),
+          pair_text(client, server),
           std::nullopt,
           fmt::format("Broker {} cannot authenticate to broker {}: {}", client.value, server.value,
                       cause),
-          "Check the inter-broker passwords and certificates of both brokers. They retry by "
+          "Check the inter-broker credentials of both brokers. They retry by "
           "themselves."};
 }
 
+Problem explain_unasked_brokers(BrokerId client) {
+  return {kAuthenticationFails,
+          Severity::warning,
+          "other brokers",
+          std::nullopt,
+          fmt::format("This report is incomplete, because broker {} has no valid credential with "
+                      "which to ask other brokers for their findings.",
+                      client.value),
+          "Request /explain on the admin port of each broker. While the issuer is down, avoid "
+          "restarts, because a restarted broker serves no clients."};
+}
+
 bool is_failed_authentication(const Problem& problem, BrokerId client, BrokerId server) {
-  return problem.kind == kAuthenticationFails &&
-         problem.cause.starts_with(fmt::format("Broker {} ", client.value)) &&
-         (problem.subject == brokers_text({server}) || problem.subject == brokers_text({client}));
+  return problem.kind == kAuthenticationFails && (problem.subject == pair_text(client, server) ||
+                                                  problem.subject == brokers_text({client}));
 }
 
 }  // namespace quokka

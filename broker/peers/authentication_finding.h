@@ -6,9 +6,12 @@
 namespace quokka {
 
 // is_authentication_error() holds for `error`. The subject is the client if it has no credential to
-// present, and otherwise the server.
+// present. Otherwise it is both brokers, because either may have the wrong one.
 Problem explain_failed_authentication(BrokerId client, BrokerId server, const Error& error);
-// Returns true if `problem` reports that `client` cannot authenticate to `server`.
+// Says that a report lacks findings, because `client` has no credential.
+Problem explain_unasked_brokers(BrokerId client);
+// Returns true if `problem` reports that `client` has no credential, or that one of the two brokers
+// rejects the other.
 bool is_failed_authentication(const Problem& problem, BrokerId client, BrokerId server);
 
 }  // namespace quokka

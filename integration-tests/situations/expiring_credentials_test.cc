@@ -56,7 +56,7 @@ class ExpiringCredentials : public testing::Test {
              .tokens = security.tokens},
             [](const std::string&) {}};
   }
-  void expect_finding(const std::string& words, const std::string& subject = "broker 1") {
+  void expect_finding(const std::string& words, const std::string& subject = "brokers 1 and 3") {
     EXPECT_THAT(await_problem(*cluster, 3, "authentication-fails", subject, words).cause,
                 HasSubstr(words));
   }
@@ -102,6 +102,7 @@ TEST_F(ExpiringCredentials, BrokersAndToolsOutlastAnOutageOfTheIdentityProvider)
     return response.error().message.find("the token has expired") != std::string::npos;
   }));
   expect_finding("the token has expired", "broker 3");
+  expect_finding("This report is incomplete", "other brokers");
 
   issue(3600);
   EXPECT_TRUE(tool.await_metadata());

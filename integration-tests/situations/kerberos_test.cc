@@ -111,6 +111,17 @@ TEST(Kerberos, BrokersExplainAnOutageOfTheKdcAndRecover) {
   })) << cluster.explanation();
 }
 
+TEST(Kerberos, AMissingServicePrincipalIsNotBlamedOnTheClient) {
+  KerberosRealm realm;
+  realm.add(kBroker);
+  LocalCluster cluster(options_with(realm.key_tab(kBroker, "broker.keytab"), 2));
+  const std::string address = cluster.address(2), port = address.substr(address.find(':'));
+  cluster.stop_broker(2);
+  cluster.start_broker(2, {{"advertised.listeners", "SASL_PLAINTEXT://localhost" + port}});
+  await_problem(cluster, 1, "authentication-fails", "brokers 1 and 2", "create this principal");
+  EXPECT_FALSE(problem_told_by(cluster, 1, "authentication-fails", "broker 1"));
+}
+
 std::string frame(std::string_view content) {
   const auto size = static_cast<uint32_t>(content.size());
   return std::string{static_cast<char>(size >> 24), static_cast<char>(size >> 16),

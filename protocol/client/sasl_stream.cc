@@ -130,13 +130,17 @@ void SaslStream::fetch_credential() {
 void SaslStream::on_credential(const std::string& mechanism,
                                Result<std::unique_ptr<SaslClient>> client) {
   const MonoTime now = scope_.loop().now();
-  if (client)
+  if (client) {
     conversation_.emplace(mechanism, *std::move(client), identity_->client_id, server_.str(),
                           on_authenticated_ ? 0 : kReauthenticationCorrelationId);
-  else if (now < usable_until_)
+  } else if (now < usable_until_) {
     renew_at_ = now + kRenewalIntervalMin;
-  else
-    fail(identity_->no_credential(client.error().message));
+  } else {
+    Error error = identity_->no_credential(client.error().message);
+    if (is_authentication_error(client.error()))
+      error.authentication = client.error().authentication;
+    fail(std::move(error));
+  }
 }
 
 void SaslStream::on_sasl_response(Bytes body) {

@@ -167,7 +167,11 @@ std::string reason_of(OM_uint32 major, OM_uint32 minor) {
 }
 
 Error refused(OM_uint32 major, OM_uint32 minor) {
-  return {ErrorCode::SASL_AUTHENTICATION_FAILED, reason_of(major, minor)};
+  Error error{ErrorCode::SASL_AUTHENTICATION_FAILED, reason_of(major, minor)};
+  // The client's own credential works, and may get tickets for other servers.
+  if (static_cast<krb5_error_code>(minor) == KRB5KDC_ERR_S_PRINCIPAL_UNKNOWN)
+    error.authentication = AuthenticationFailure::rejected;
+  return error;
 }
 
 // An empty principal leaves `name` null, so that the ticket cache supplies the client's name.

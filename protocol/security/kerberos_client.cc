@@ -72,7 +72,8 @@ Result<std::unique_ptr<SaslClient>> KerberosClient::begin(const KerberosLogin& l
       login.service.find('/') == std::string::npos ? login.service + "@" + host : login.service;
   const auto failed = [&](const Error& error) {
     return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
-                 "no ticket of Kerberos for the service " + service + ": " + error.message};
+                 "no ticket of Kerberos for the service " + service + ": " + error.message,
+                 error.authentication};
   };
   Result<std::shared_ptr<const GssCredential>> credential =
       GssCredential::of_client(login.identity);

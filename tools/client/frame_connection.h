@@ -1,4 +1,4 @@
-// Requests that are encoded once and sent many times, and the connection that sends them.
+// Encodes requests as whole frames, which can be reused, and sends them over a connection.
 #pragma once
 
 #include <algorithm>
