@@ -103,7 +103,7 @@ step() {  # name, arguments of make...
   echo "== $name"
   : > "$QUOKKA_TEST_RESULTS"
   times=$({
-    time timeout --foreground --verbose "$step_timeout" make -s -j"$(nproc)" "$@" \
+    time timeout --foreground --verbose "$step_timeout" make -s -j"$(build_jobs)" "$@" \
       > "$work/$id.log" 2>&1
   } 2>&1) || status=$?
   grep -vE '^(c\+\+|link) |^[0-9]+ passed, ' "$work/$id.log" | tail -n 400 || true

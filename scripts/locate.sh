@@ -69,6 +69,8 @@ zookeeper_class_path() {
   for more in slf4j-log4j12 log4j-1.2 netty-codec netty-resolver; do
     if [ -r "$(dirname "$jar")/$more.jar" ]; then path+=:$(dirname "$jar")/$more.jar; fi
   done
+  # Apache's jar has no such manifest. Its archive keeps the others in the same directory.
+  [ "$(dirname "$jar")" -ef /usr/share/java ] || path+=":$(dirname "$jar")/*"
   echo "$path"
 }
 

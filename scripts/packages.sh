@@ -43,13 +43,24 @@ has_sanitizers() {
   "$(clang_of_build)" -fsanitize=address -x c++ - -o /dev/null <<< 'int main() {}' 2> /dev/null
 }
 
+# Prints how many compilers may run at a time: one for each CPU, if each can have 1.5 GB of memory.
+build_jobs() {
+  awk -v jobs="$(nproc)" -v limit="$(cat /sys/fs/cgroup/memory.max 2> /dev/null)" '
+    /^MemAvailable:/ {
+      bytes = $2 * 1024
+      if (limit + 0 > 0 && limit + 0 < bytes) bytes = limit
+      if (bytes / 1.5e9 < jobs) jobs = int(bytes / 1.5e9)
+    }
+    END { print (jobs > 1 ? jobs : 1) }' /proc/meminfo
+}
+
 # Each of the next functions prints a table of needs:
 #
 #   need := name '|' command that checks for it ('|' apt's packages for it)+
 #
 # The first set of packages that apt offers is installed. A name that ends with '?' is optional.
 compiler_needs() {
-  echo "g++|has_program g++|g++
+  echo "g++ with C++20|preprocesses|g++
 make|has_program make|make"
 }
 
@@ -57,8 +68,12 @@ quick_compiler_needs() { echo "clang 19, for a quicker build?|has_program clang+
 
 library_needs() {
   local version boost=""
-  # Debian 12's default Boost is too old, so the packages are named with their versions.
-  for version in 81 $(apt-cache pkgnames libboost-json1 2> /dev/null |
+  # Debian 12's default Boost is too old, so the packages are named with their versions. That of the
+  # installed headers comes first, because the packages of two versions conflict.
+  local installed
+  installed=$(sed -n 's/^#define BOOST_LIB_VERSION "1_\([0-9]*\).*/\1/p' \
+    /usr/include/boost/version.hpp 2> /dev/null) || true
+  for version in $installed 81 $(apt-cache pkgnames libboost-json1 2> /dev/null |
     sed -nE 's/^libboost-json1\.([0-9]+)-dev$/\1/p' | sort -n); do
     ((version >= 81)) || continue
     boost+="|$(echo libboost{,-program-options,-json}"1.$version-dev")"
@@ -84,7 +99,7 @@ pugixml|has_header pugixml.hpp|libpugixml-dev"
 # These run a ZooKeeper server and a first client.
 run_needs() {
   echo "Java|has_java|default-jre-headless
-the ZooKeeper server, or ZOOKEEPER_JAR|has_zookeeper|zookeeper
+the ZooKeeper server, or ZOOKEEPER_JAR|has_zookeeper|libzookeeper-java
 kcat|has_program kcat|kcat
 ps|has_program ps|procps"
 }
@@ -92,7 +107,7 @@ ps|has_program ps|procps"
 test_needs() {
   echo "clang|has_clang|clang
 Java at /usr/bin/java|has_file /usr/bin/java|default-jre-headless
-ZooKeeper at /usr/share/java/zookeeper.jar|has_file /usr/share/java/zookeeper.jar|zookeeper
+ZooKeeper at /usr/share/java/zookeeper.jar|has_file /usr/share/java/zookeeper.jar|libzookeeper-java
 GoogleTest|has_header gtest/gtest.h gmock/gmock.h|libgtest-dev libgmock-dev
 librdkafka|has_header librdkafka/rdkafkacpp.h|librdkafka-dev
 Google Benchmark, for make bench?|has_header benchmark/benchmark.h|libbenchmark-dev
@@ -189,7 +204,7 @@ install_packages() {
     return 1
   fi
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@" \
-    > /dev/null
+    -o DPkg::Lock::Timeout=300 > /dev/null
 }
 
 # Installs the unmet needs of the tables, and exits if a required one is still missing. The checks

@@ -36,7 +36,7 @@ is_built() {
 build() {
   local steps done=0 line
   steps=$(make -ns all | grep -cE 'echo "(c\+\+|link) ' || true)
-  make -s -j"$(nproc)" all | while IFS= read -r line; do
+  make -s -j"$(build_jobs)" all | while IFS= read -r line; do
     case $line in "c++ "* | "link "*) done=$((done + 1)) ;; esac
     line="[$done/$steps] $line"
     if [ -t 1 ]; then printf '\r\e[K%s' "${line:0:$((${COLUMNS:-80} - 1))}"; else echo "$line"; fi

@@ -13,7 +13,7 @@ NEEDS = (
 )
 # It offers only the package `tool`.
 APT_CACHE = r"printf 'tool-2:\n  Candidate: (none)\ntool:\n  Candidate: 1.0\n'"
-APT_GET = 'case "$*" in *-y*recommends\\ tool) ln -s id "$PATH/tool" ;; esac'
+APT_GET = 'case "$*" in *-y*recommends\\ tool\\ *) ln -s id "$PATH/tool" ;; esac'
 
 
 class PackagesTest(unittest.TestCase):
