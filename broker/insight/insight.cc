@@ -160,11 +160,10 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
       broker, request, {kDescribeCluster, kPatience}, gathering,
       [this, broker, answers,
        asked_at = loop_.now()](const Result<Answer<DescribeClusterResponse>>& answer) {
-        if (!answer && answer.error().authentication == AuthenticationFailure::no_credential)
-          answers.found->push_back(explain_unasked_brokers(self_));
-        if (!answer && is_authentication_error(answer.error()))
-          return answers.found->push_back(
-              explain_failed_authentication(self_, broker, answer.error()));
+        if (!answer && is_authentication_error(answer.error())) {
+          answers.found->push_back(explain_failed_authentication(self_, broker, answer.error()));
+          return answers.found->push_back(explain_unasked_brokers(self_));
+        }
         // The finding about the suspicion already explains why the broker does not respond.
         if (!answer && accused()->suspects.contains(broker)) return;
         if (!answer)

@@ -35,7 +35,7 @@ Problem explain_failed_authentication(BrokerId client, BrokerId server, const Er
           std::nullopt,
           fmt::format("Broker {} cannot authenticate to broker {}: {}", client.value, server.value,
                       cause),
-          "Check the inter-broker credentials of both brokers. They retry by "
+          "Check the inter-broker credentials of both brokers. The brokers retry by "
           "themselves."};
 }
 
@@ -44,10 +44,10 @@ Problem explain_unasked_brokers(BrokerId client) {
           Severity::warning,
           "other brokers",
           std::nullopt,
-          fmt::format("This report is incomplete, because broker {} has no valid credential with "
-                      "which to ask other brokers for their findings.",
+          fmt::format("This report is incomplete. It lacks the findings of the brokers to which "
+                      "broker {} cannot authenticate.",
                       client.value),
-          "Request /explain on the admin port of each broker. While the issuer is down, avoid "
+          "Request /explain on their HTTP ports. If the identity provider or KDC is down, avoid "
           "restarts, because a restarted broker serves no clients."};
 }
 

@@ -8,7 +8,7 @@ namespace quokka {
 // is_authentication_error() holds for `error`. The subject is the client if it has no credential to
 // present. Otherwise it is both brokers, because either may have the wrong one.
 Problem explain_failed_authentication(BrokerId client, BrokerId server, const Error& error);
-// Says that a report lacks findings, because `client` has no credential.
+// Says that a report lacks findings, because `client` cannot authenticate to some brokers.
 Problem explain_unasked_brokers(BrokerId client);
 // Returns true if `problem` reports that `client` has no credential, or that one of the two brokers
 // rejects the other.

@@ -26,6 +26,7 @@ KerberosRealm::KerberosRealm() {
       << "[libdefaults]\n default_realm = QUOKKA.TEST\n dns_lookup_kdc = false\n dns_lookup_realm "
          "= false\n"
       << " dns_canonicalize_hostname = false\n rdns = false\n udp_preference_limit = 1\n"
+      << " qualify_shortname = \"\"\n"
       << "[realms]\n QUOKKA.TEST = {\n  kdc = " << address << "\n }\n";
   std::ofstream(path("kdc.conf")) << "[kdcdefaults]\n kdc_listen = " << address
                                   << "\n kdc_tcp_listen = " << address << "\n"

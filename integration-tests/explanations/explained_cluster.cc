@@ -22,10 +22,12 @@ std::string text(const boost::json::value& element, const char* name) {
 }  // namespace
 
 std::optional<Problem> problem_told_by(const LocalCluster& cluster, int broker,
-                                       const std::string& kind, const std::string& subject) {
+                                       const std::string& kind, const std::string& subject,
+                                       const std::string& words) {
   for (const boost::json::value& each :
        elements_told_by(cluster, broker, "/api/problems", "problems")) {
     if (text(each, "kind") != kind || text(each, "subject") != subject) continue;
+    if (text(each, "cause").find(words) == std::string::npos) continue;
     Problem problem{kind,         Severity::notice,    subject,
                     std::nullopt, text(each, "cause"), text(each, "advice")};
     for (const Severity severity : {Severity::error, Severity::warning})
@@ -41,13 +43,12 @@ Problem await_problem(const LocalCluster& cluster, int broker, const std::string
                       const std::string& subject, const std::string& words) {
   std::optional<Problem> last;
   const bool found = eventually(2 * client_timeout_ms, [&] {
-    const std::optional<Problem> told = problem_told_by(cluster, broker, kind, subject);
-    if (told) last = told;
-    return told && told->cause.find(words) != std::string::npos;
+    last = problem_told_by(cluster, broker, kind, subject, words);
+    return last.has_value();
   });
   EXPECT_TRUE(found) << "Broker " << broker << " does not say '" << words << "' about " << subject
                      << " (" << kind << "), but "
-                     << (last ? last->cause : page_body(cluster.page(broker, "/api/problems")));
+                     << page_body(cluster.page(broker, "/api/problems"));
   return last.value_or(Problem());
 }
 

@@ -13,8 +13,9 @@ namespace quokka {
 // Returns the problem of this kind and subject that the broker reports in /api/problems, or nullopt
 // if there is none.
 std::optional<Problem> problem_told_by(const LocalCluster& cluster, int broker,
-                                       const std::string& kind, const std::string& subject);
-// Waits for such a problem whose cause contains `words`, and returns the broker's last report.
+                                       const std::string& kind, const std::string& subject,
+                                       const std::string& words = "");
+// Waits for such a problem whose cause contains `words`, and returns it.
 Problem await_problem(const LocalCluster& cluster, int broker, const std::string& kind,
                       const std::string& subject, const std::string& words);
 

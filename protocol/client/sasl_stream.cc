@@ -136,10 +136,10 @@ void SaslStream::on_credential(const std::string& mechanism,
   } else if (now < usable_until_) {
     renew_at_ = now + kRenewalIntervalMin;
   } else {
-    Error error = identity_->no_credential(client.error().message);
-    if (is_authentication_error(client.error()))
-      error.authentication = client.error().authentication;
-    fail(std::move(error));
+    const Error& cause = client.error();
+    const Error missing = identity_->no_credential(cause.message);
+    fail(is_authentication_error(cause) ? Error{missing.code, cause.message, cause.authentication}
+                                        : missing);
   }
 }
 
