@@ -144,6 +144,8 @@ def main() -> None:
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, SIOCSIFFLAGS, struct.pack("16sh22x", b"lo", IFF_UP))
     socket.sethostname("localhost")  # brokers advertise it, and DNS is unreachable here
+    # A background job of a script ignores SIGINT, and the commands would inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     tree = Path(sys.argv[1]).resolve()
     transcript = Path(sys.argv[2]) if len(sys.argv) > 2 else Path(__file__).with_suffix(".txt")
     with tempfile.TemporaryDirectory() as directory:
