@@ -373,7 +373,7 @@ $(PORTABLE_PROGRAMS): private LINK_FLAGS += -Wl,--exclude-libs,libssl.a:libcrypt
 $(PORTABLE_PROGRAMS): private QUICK_LINKER :=
 $(PORTABLE_PROGRAMS): private LIBS := $(subst -lssl -lcrypto,-l:libssl.a -l:libcrypto.a,$(LIBS))
 ifdef TEST_LIBRARY
-# Its unused inline functions have undefined references, so it needs lazy binding.
+# The library's unused inline functions have undefined references, so it needs lazy binding.
 $(TEST_LIBRARY): $(OUT)/commit.o $(INLINE_CODE) $(TEST_INLINE_CODE) \
   $(foreach r,$(filter-out integration-tests,$(ROOMS)),$(call library_of,$(r)))
 	$(LINK) $(LIBS) -shared -Wl,-Bsymbolic-functions,-z,lazy,-soname,$(@F)

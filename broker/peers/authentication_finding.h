@@ -5,8 +5,9 @@
 
 namespace quokka {
 
-// is_authentication_error() holds for `error`. The subject is the client if it has no credential to
-// present. Otherwise it is both brokers, because either may have the wrong one.
+// Returns the finding for an authentication error that `client` got when it connected to `server`.
+// If the client has no credential, the finding names only the client. Otherwise it names both
+// brokers, because either may have the wrong credential.
 Problem explain_failed_authentication(BrokerId client, BrokerId server, const Error& error);
 // Says that a report lacks findings, because `client` cannot authenticate to some brokers.
 Problem explain_unasked_brokers(BrokerId client);

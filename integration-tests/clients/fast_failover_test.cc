@@ -147,8 +147,8 @@ TEST_F(ClientsFollowFailover, TheDocumentedConfigsLeaveAFrozenLeaderAndCoordinat
   cluster().kill_broker(victim);  // or the clients would wait for it when they close
 }
 
-// Debian's librdkafka does not hang if a broker leaves the metadata, but later releases do. So a
-// raw client also checks what those would see.
+// Newer releases of librdkafka can hang if a broker leaves the metadata, but Debian's does not.
+// This test therefore also reads the metadata directly.
 TEST_F(ClientsFollowFailover, AShortFreezeHidesNoBrokerClosesNoConnectionAndEndsNoTransaction) {
   const int victim = leader_of("t", 0);
   const auto consumer = make_committed_consumer(bootstrap(), group_with(victim, true), "t");

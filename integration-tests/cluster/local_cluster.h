@@ -34,7 +34,7 @@ std::string built_programs_directory();
 // Returns the body of an HTTP response from LocalCluster::page().
 std::string page_body(const std::string& page);
 
-// Names the address of a ZooKeeper server that test programs share. Without it, each program starts one.
+// This environment variable holds the address of a shared ZooKeeper server. If it is unset, each test program starts its own.
 inline constexpr char kSharedZookeeperVariable[] = "QUOKKA_TEST_ZOOKEEPER";
 // Returns a zookeeper.connect with a new, empty chroot on that server.
 std::string new_zookeeper_connect();

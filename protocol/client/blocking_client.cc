@@ -79,7 +79,7 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
     const ErrorCode code = connection.code();
     if (code == ErrorCode::SASL_AUTHENTICATION_FAILED || code == ErrorCode::UNSUPPORTED_SASL_MECHANISM || code == ErrorCode::INVALID_CONFIG)
       return connection.error();
-    // A missing token is missing for every server. With the KDC down, a cached ticket may still serve another one.
+    // Without an OAuth token, every server would fail. With Kerberos, the client may have a cached ticket for the next server.
     if (settings_.tokens && connection.error().authentication == AuthenticationFailure::no_credential) return connection.error();
     if (i < first_attempts && now() - began >= first_timeout)
       candidates.push_back(address);
