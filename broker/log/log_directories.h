@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/disk/disk.h"
+#include "broker/log/deletion_hold.h"
 #include "broker/log/directory_loader.h"
 #include "broker/log/log_directory.h"
 #include "broker/log/log_moves.h"
@@ -119,6 +120,7 @@ class LogDirectories {
   LogTable& logs() { return logs_; }
   LogUpkeep& upkeep() { return upkeep_; }
   LogMoves& moves() { return moves_; }
+  DeletionHold& deletion_hold() { return deletion_hold_; }
   std::vector<DirectoryHealthPtr> directories() const;
   // Returns true if any directory is offline. A partition that is not found may then be in that
   // directory, and must not be created elsewhere.
@@ -147,6 +149,7 @@ class LogDirectories {
   LogTable logs_;
   LogUpkeep upkeep_;
   LogMoves moves_;
+  DeletionHold deletion_hold_;
 };
 
 }  // namespace quokka

@@ -51,6 +51,7 @@ struct PartitionRole {
   bool reassigning = false;  // replicas are being added or removed
   std::vector<BrokerId> adding{};
   bool has_eligible = false;  // see CommittedPartitionState
+  LeaderEpoch outage_epoch{};  // of the latest election after an outage of the whole ISR; -1 if there was none
 };
 
 // Who asks, as far as reading is concerned.

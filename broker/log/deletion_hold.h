@@ -1,0 +1,32 @@
+// The switch that suspends every automatic deletion after ZooKeeper was restored.
+#pragma once
+
+#include <atomic>
+#include <string_view>
+
+namespace quokka {
+
+// The message of a request that is rejected because it would delete data.
+inline constexpr std::string_view kDeletionsAreHeld =
+    "ZooKeeper was restored, so nothing is deleted until an operator runs `quokka confirm-restore`.";
+
+// The configs, topics and assignments of a backup may be outdated, so they are no reason to delete
+// anything. LogDirectories owns the hold, and RecoverySubsystem sets it before the logs are loaded.
+// Any thread may call it. Nobody is notified of a release, so work that was skipped must be retried
+// periodically.
+class DeletionHold {
+ public:
+  // Automatic deletions check this. It is also true for a moment after each reconnection, until the
+  // broker has checked that ZooKeeper's data is current.
+  bool is_active() const { return state_ != State::released; }
+  // Explicit requests check this, so that an ordinary reconnection does not affect them.
+  bool awaits_confirmation() const { return state_ == State::unconfirmed; }
+
+  enum class State { released, checking, unconfirmed };
+  void set(State state) { state_ = state; }
+
+ private:
+  std::atomic<State> state_{State::released};
+};
+
+}  // namespace quokka
