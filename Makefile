@@ -211,7 +211,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: help s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: help upgrade-test runbook-test s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 # The built-in rules would be tried on every header.
 .SUFFIXES:
 .DELETE_ON_ERROR:
@@ -268,7 +268,7 @@ $(INLINE_CODE) $(TEST_INLINE_CODE): %.o: %.h.gch
 	  -ffunction-sections -fdata-sections -c $< -o $@
 # These folders use most of the broker's large classes, and get a second layer of precompiled headers.
 BROKER_LAYER := $(addprefix broker/,balance dashboard failover fetch group/diagnosis handlers insight journal link node \
-  peers queues queues/dead_letters queues/delivery queues/diagnosis queues/handlers remote) \
+  peers queues queues/dead_letters queues/delivery queues/diagnosis queues/handlers recovery remote) \
   $(addprefix integration-tests/,operator simulation simulation/link)
 $(OUT)/%.broker.gch: scripts/dev/precompiled_broker.h $(OUT)/%.h.gch
 	@echo "c++   $<"
@@ -455,6 +455,15 @@ queue-test: all
 # The integration tests that use SeaweedFS, which `check.sh --extras` installs.
 s3-test: $(OUT)/integration-tests/tiering/integration-tests all
 	@GTEST_FILTER='*S3*:RemoteRestore.*' scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $<
+PREVIOUS_RELEASE := dafb6e1c
+PREVIOUS_BIN ?= build/$(PREVIOUS_RELEASE)/build/debug
+build/$(PREVIOUS_RELEASE)/build/debug/quokka-broker:
+	@git archive --prefix=$(PREVIOUS_RELEASE)/ $(PREVIOUS_RELEASE) | tar -x -C build
+	+@$(MAKE) --no-print-directory -C build/$(PREVIOUS_RELEASE) VARIANT=debug WERROR=0 all
+upgrade-test: $(OUT)/integration-tests/situations/integration-tests all $(PREVIOUS_BIN)/quokka-broker
+	@QUOKKA_PREVIOUS_BIN=$(abspath $(PREVIOUS_BIN)) GTEST_FILTER='RollingUpgrade.*' scripts/dev/run_tests.py --by-suite $<
+runbook-test: $(OUT)/integration-tests/tiering/integration-tests all
+	@QUOKKA_RUNBOOK_PAUSE_SECONDS=60 $< --gtest_filter='ZookeeperRunbookTest.*'
 short-install-test: all
 	@integration-tests/promises/install-test.sh $(VARIANT)
 # The tiering tests on real S3 servers, which the script installs below build/.

@@ -22,6 +22,8 @@
 #                   guards       switches off each guard, for the unit tests and the simulation
 #                   queues       the clients and tools of Kafka 4; the Go client needs Go
 #                   mixed        all tests of mixed clusters with Apache Kafka
+#                   upgrade      a rolling upgrade from release 0.4.0, which it builds
+#                   runbook      the restore of ZooKeeper, with a minute between its steps
 #                   stores       the tiering tests on MinIO and Ceph; needs micromamba or conda
 #                   faults       the fault table; some rows need root
 #   --continue    reports the results of the previous run together with those of this one.
@@ -39,7 +41,7 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' scripts/check.sh; }
 is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
 all_extras=(linters sanitizers clusters)
 all_long_parts=(packages simulation quick-start batch clang-tidy tsan guards queues mixed stores
-  faults)
+  upgrade runbook faults)
 install=1 all=0 has_extras=0 long=0 continues=0 extras=() long_parts=()
 for argument in "$@"; do
   case $argument in
@@ -181,6 +183,8 @@ run_long_part() {
       ;;
     queues) step "clients of Kafka 4" VARIANT=shipped queue-test ;;
     mixed) step "mixed clusters" mixed-test ;;
+    upgrade) step "rolling upgrade" upgrade-test ;;
+    runbook) step "slow restore of ZooKeeper" runbook-test ;;
     stores)
       step MinIO real-stores-test STORES=minio
       step Ceph real-stores-test STORES=ceph

@@ -64,6 +64,9 @@ ReplicaTable::RoleChange change_of(const State& state, std::string_view topic) {
   change.role.recovering = state.leader_recovery_state == 1;
   change.role.is_new = state.is_new;
   change.role.has_eligible = state.has_eligible;
+  change.role.asks_for_committed_end = state.asks_for_committed_end;
+  change.role.outage_epoch = state.outage_epoch;
+  change.role.is_restored = state.is_restored;
   change.role.adding.assign(state.adding_replicas.begin(), state.adding_replicas.end());
   change.role.reassigning = !state.adding_replicas.empty() || !state.removing_replicas.empty();
   return change;
@@ -77,6 +80,8 @@ std::vector<ReplicaTable::RoleChange> changes_of(const LeaderAndIsrRequest& requ
       changes.push_back(change_of(state, topic.topic_name));
       changes.back().topic_id = topic.topic_id;
       changes.back().topic_created = topic.topic_created;
+      // The controller of an earlier release may have elected after an outage in any epoch.
+      if (topic.topic_created >= 0 && !request.records_outages) changes.back().role.outage_epoch = state.leader_epoch;
     }
   }
   for (ReplicaTable::RoleChange& change : changes) change.registration = request.broker_epoch;
@@ -180,6 +185,20 @@ void describe_log(const Parts& parts, const TopicPartition& name, PartitionError
   if (partition->config()->remote_storage_enable) answer.store_access = static_cast<int8_t>(parts.store.access());
 }
 
+using Epochs = std::vector<LeaderAndIsrResponse::LeaderAndIsrEpoch>;
+
+// `answer` borrows `epochs`. The limit keeps the response small for a broker with 100,000 partitions.
+void describe_epochs(const Parts& parts, const TopicPartition& name, Epochs& epochs, PartitionError& answer) {
+  constexpr size_t kEpochsMax = 32;
+  const PartitionLogPtr log = parts.directories.logs().find(name);
+  if (!log) return;
+  const StateLock lock(*log->mutex);
+  const std::vector<EpochStart>& all = log->log->epochs().entries();
+  for (size_t i = all.size() - std::min(all.size(), kEpochsMax); i < all.size(); ++i) epochs.push_back({all[i].epoch, all[i].start});
+  answer.log_start = log->log->log_start();
+  answer.epochs = epochs;
+}
+
 void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence) {
   const std::vector<ReplicaTable::RoleChange> changes = changes_of(request);
   LeaderAndIsrResponse response;
@@ -188,6 +207,7 @@ void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, E
       response.error_code == ErrorCode::NONE ? apply(parts, changes) : std::vector<ErrorCode>(changes.size(), response.error_code);
   std::vector<PartitionError> told(changes.size());
   std::vector<LeaderAndIsrResponse::LeaderAndIsrTopicError> topics;
+  std::vector<Epochs> epochs;
   const bool by_id = call->version() >= 5;
   for (size_t i = 0; i < changes.size(); ++i) {
     if (!by_id) told[i].topic_name = changes[i].partition.topic;
@@ -195,6 +215,7 @@ void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, E
     told[i].error_code = errors[i];
     if (!by_id) continue;
     if (changes[i].topic_created >= 0) describe_log(parts, changes[i].partition, told[i]);
+    if (changes[i].role.is_restored) describe_epochs(parts, changes[i].partition, epochs.emplace_back(), told[i]);
     if (topics.empty() || topics.back().topic_id != changes[i].topic_id) topics.push_back({changes[i].topic_id, {&told[i], 0}});
     topics.back().partition_errors = {topics.back().partition_errors.begin(), topics.back().partition_errors.size() + 1};
   }

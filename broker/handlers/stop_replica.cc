@@ -34,6 +34,7 @@ struct Stop {
   LeaderEpoch leader_epoch{-1};
   bool remove = false;
   TopicId topic_id = {};
+  LeaderEpoch outage_epoch{-1};
 };
 
 std::vector<Stop> stops_of(const StopReplicaRequest& request) {
@@ -45,7 +46,7 @@ std::vector<Stop> stops_of(const StopReplicaRequest& request) {
   }
   for (const auto& topic : request.topic_states) {
     for (const auto& each : topic.partition_states)
-      stops.push_back({topic.topic_name, each.partition_index, each.leader_epoch, each.delete_partition, each.topic_id});
+      stops.push_back({topic.topic_name, each.partition_index, each.leader_epoch, each.delete_partition, each.topic_id, each.outage_epoch});
   }
   return stops;
 }
@@ -74,7 +75,10 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
     ErrorCode error = response.error_code;
     const TopicPartition name{std::string(stop.topic), stop.partition};
     if (error == ErrorCode::NONE && !parts.replicas.has_other_log(name, stop.topic_id, stop.leader_epoch)) {
-      error = parts.replicas.stop(name, stop.leader_epoch, stop.remove, !stop.topic_id.is_zero());
+      // Only a repeated removal has a topic id. The controller of an earlier release may have elected after an outage in any epoch.
+      std::optional<LeaderEpoch> outage_while_away;
+      if (!stop.topic_id.is_zero()) outage_while_away = stop.outage_epoch.value >= 0 ? stop.outage_epoch : stop.leader_epoch;
+      error = parts.replicas.stop(name, stop.leader_epoch, stop.remove, outage_while_away);
       // The replica has also stopped if only the removal of its log has failed.
       const bool has_stopped = error != ErrorCode::FENCED_LEADER_EPOCH;
       if (has_stopped) tell_coordinators_of_stop(parts.groups, parts.transactions, stop.topic, stop.partition, stop.leader_epoch);

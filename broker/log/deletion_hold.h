@@ -8,7 +8,8 @@ namespace quokka {
 
 // The message of a request that is rejected because it would delete data.
 inline constexpr std::string_view kDeletionsAreHeld =
-    "ZooKeeper was restored, so nothing is deleted until an operator runs `quokka confirm-restore`.";
+    "ZooKeeper was restored, so nothing is deleted until an operator runs `quokka "
+    "confirm-restore`.";
 
 // The configs, topics and assignments of a backup may be outdated, so they are no reason to delete
 // anything. LogDirectories owns the hold, and RecoverySubsystem sets it before the logs are loaded.

@@ -172,6 +172,7 @@ znodes::Broker CoordinationSubsystem::registration_of(
       context_.config().inter_broker_protocol_version == kNewestProtocolVersion;
   znode.has_eligibility = true;
   znode.has_metadata_digests = true;
+  znode.has_generations = true;
   znode.has_heartbeats = true;
   znode.has_tiering = context_.config().remote_log_storage_system_enable;
   return znode;

@@ -22,6 +22,7 @@
 #include "broker/node/subsystem_list.h"
 #include "broker/queues/share_state_subsystem.h"
 #include "broker/queues/share_subsystem.h"
+#include "broker/recovery/recovery_subsystem.h"
 #include "broker/remote/tiering_subsystem.h"
 #include "protocol/base/timer_grid.h"
 
@@ -49,6 +50,7 @@ Node::Node(LoadedConfig config, NodePorts ports)
       subsystems_(std::make_unique<SubsystemList>(*context_)),
       storage_(subsystems_->add<StorageSubsystem>(*subsystems_)),
       coordination_(subsystems_->add<CoordinationSubsystem>(*subsystems_)),
+      recovery_(subsystems_->add<RecoverySubsystem>()),
       listeners_(subsystems_->add<ListenerSubsystem>(coordination_)),
       configs_(subsystems_->add<ConfigSubsystem>(*subsystems_, listeners_)),
       protocol_version_(subsystems_->add<ProtocolVersionSubsystem>(configs_)),
@@ -92,6 +94,7 @@ void Node::run_start(StepDone started) {
           [this](StepDone done) { coordination_.join(storage_.identity(), std::move(done)); },
           [this](StepDone done) { storage_.detect_missing_disks(std::move(done)); },
           [this](StepDone done) { storage_.bind_identity(cluster_id(), std::move(done)); },
+          [this](StepDone done) { recovery_.check_at_start(storage_.identity().stamp, std::move(done)); },
           [this](StepDone done) { configs_.load(std::move(done)); },
           [this](StepDone done) { protocol_version_.settle(std::move(done)); },
           [this](StepDone done) { security_.load(std::move(done)); },

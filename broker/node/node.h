@@ -24,6 +24,7 @@ class NodeContext;
 class Refusals;
 class ReplicaTable;
 class ProtocolVersionSubsystem;
+class RecoverySubsystem;
 class SecuritySubsystem;
 class StorageSubsystem;
 class SubsystemList;
@@ -86,6 +87,7 @@ class Node {
   // The subsystems that have steps of their own in the start or the stop.
   StorageSubsystem& storage_;
   CoordinationSubsystem& coordination_;
+  RecoverySubsystem& recovery_;
   ListenerSubsystem& listeners_;
   ConfigSubsystem& configs_;
   ProtocolVersionSubsystem& protocol_version_;

@@ -139,6 +139,7 @@ void IsrProposer::send(Items items) {
     data.leader_epoch = item.proposal.leader_epoch;
     data.partition_epoch = item.proposal.partition_epoch;
     data.min_insync_replicas = item.proposal.min_insync_replicas;
+    data.committed_end = item.proposal.committed_end;
     if (version >= kFirstOfEpochs) {
       auto& states = members.emplace_back();
       for (size_t i = 0; i < item.proposal.isr.size(); ++i) {

@@ -95,13 +95,14 @@ std::optional<IsrProposal> Leader::propose(std::vector<BrokerId> isr, std::optio
     proposal.broker_epochs.push_back(follower == followers_.end() || !guard_on("H17 b") ? BrokerEpoch() : follower->second.broker_epoch);
   }
   proposal.min_insync_replicas = effective_min_isr();
+  proposal.committed_end = std::max(high_watermark_, epoch_start_);
   pending_ = proposal;
   return proposal;
 }
 
 // The ISR is large enough although the controller assumed otherwise, as after min.insync.replicas was lowered.
 std::optional<IsrProposal> Leader::end_eligibility() {
-  if (!committed_.has_eligible || pending_ || !has_enough_replicas()) return std::nullopt;
+  if (!(committed_.has_eligible || committed_.asks_for_committed_end) || pending_ || !has_enough_replicas()) return std::nullopt;
   return propose(committed_.isr, std::nullopt);
 }
 

@@ -23,6 +23,7 @@ struct CommittedPartitionState {
   bool recovering = false;  // unclean leader whose first in-sync set has not been written yet (KIP-704)
   // The controller may elect replicas outside the ISR (KIP-966), so nothing is committed until it has ended their eligibility.
   bool has_eligible = false;
+  bool asks_for_committed_end = false;  // The controller wants a proposal, for Eligibility::last_known_end. Commits do not wait for it.
 };
 
 // A change of the in-sync set for the controller (AlterPartition), tagged with the epochs it was proposed under.
@@ -34,6 +35,7 @@ struct IsrProposal {
   std::optional<size_t> joining;         // of isr: who is not in the controller's set yet
   bool may_be_written = false;           // it was sent before, and its answer is not known
   int32_t min_insync_replicas = 0;       // an ISR of this size ends the eligibility of other replicas
+  Offset committed_end{};                // no record from this offset on is committed yet
 
   // Sent again it is the same.
   bool operator==(const IsrProposal& other) const {

@@ -5,6 +5,7 @@
 #include "broker/config/kafka4_features.h"
 #include "broker/security/audited_changes.h"
 #include "coord/balance/balancer.h"
+#include "coord/recovery/generation.h"
 #include "coord/topics/topic_writer.h"
 #include "protocol/base/log.h"
 #include "protocol/base/text_parts.h"
@@ -88,7 +89,10 @@ void TopicCreator::write(NewTopic topic, std::string_view event, const Requester
     audit_request(change, requester);
     d(id);
   };
-  create_topic(ports_.session, std::move(topic), std::move(finished));
+  check_all_topics_known(ports_.session, [&session = ports_.session, wanted = std::move(topic), d = std::move(finished)](Status known) mutable {
+    if (!known) return d(std::move(known));
+    create_topic(session, std::move(wanted), std::move(d));
+  });
 }
 
 void TopicCreator::create_reserved(std::string_view name, const Requester& requester, Function<void(Result<TopicId>)> done) {

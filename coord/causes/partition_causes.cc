@@ -98,6 +98,23 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
       " are lost.";
 }
 
+void explain_restored(const TopicPartition& name, const PartitionView& partition,
+                      Problem& problem) {
+  problem.cause +=
+      " ZooKeeper was restored, so the controller waits for every broker that had replicas, and "
+      "elects only a log that contains all others.";
+  if (!partition.offline_replicas.empty())
+    problem.cause += " It lacks the log of " + brokers_text(partition.offline_replicas) + ".";
+  problem.advice =
+      "Start all brokers. If one is lost for good, or if all are running and the logs have "
+      "diverged, run kafka-leader-election.sh --election-type unclean --topic " +
+      name.topic + " --partition " + std::to_string(name.partition.value) + ".";
+  if (partition.logs.empty()) return;
+  problem.cause += " " + describe_logs(partition.logs);
+  problem.advice += " It elects broker " + std::to_string(partition.logs.front().broker.value) +
+                    ", and the other replicas set aside the records that this one lacks.";
+}
+
 }  // namespace
 
 std::string start_or_decommission(const std::vector<BrokerId>& brokers) {
@@ -166,6 +183,10 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
                   since,
                   "Nobody can read or write the partition: it has no leader.",
                   ""};
+  if (partition.eligibility.is_restored) {
+    explain_restored(name, partition, problem);
+    return problem;
+  }
   if (!gone.empty()) {
     problem.cause +=
         " Its in-sync replicas are on " + brokers_text(gone) + ", not registered in ZooKeeper.";

@@ -15,7 +15,7 @@ std::string availability_cause(const StateChange& change, const Picture& picture
   if (change.kind == StateChange::Kind::unclean_election)
     return "no replica that is known to be in sync is available, and "
            "unclean.leader.election.enable is true";
-  if (inquiry != nullptr && inquiry->is_older)
+  if (inquiry != nullptr && inquiry->is_restored)
     return "the state in ZooKeeper was older than the logs of the replicas";
   if (inquiry != nullptr && change.leader.value >= 0 && !contains(change.isr_before, change.leader))
     return "broker " + std::to_string(change.leader.value) + " has the most complete log";

@@ -24,6 +24,7 @@ Effects ControllerCore::handle(const ControllerEvent& event) {
 
 Effects ControllerCore::on(const ControllerElected& event) {
   epoch_ = event.controller_epoch;
+  own_controllers_since_ = event.own_controllers_since;
   maintenance_.set_brokers(event.maintenance);
   picture_.suspicions = event.suspicions;
   for (const LiveBroker& broker : event.brokers) {
@@ -46,8 +47,10 @@ Effects ControllerCore::on(const ControllerElected& event) {
   for (const TopicAssignment& topic : event.topics) add_topic(topic);
   for (const auto& [tp, state] : event.states)
     if (picture_.partition(tp) != nullptr)
-      picture_.put_state(tp, without_unproven_eligibility(state, epoch_));
+      picture_.put_state(tp, after_foreign_controllers(state, own_controllers_since_));
   for (const TopicPartition& tp : event.unreadable) picture_.put_unreadable(tp, {});
+  inquiries_.await_brokers(event.generation.awaited());
+  if (!event.generation.is_applied && !event.generation.is_confirmed) distrust_all_states();
   deletions_.set_retired(event.retired);
   request_deletions(event.deletions);
   removed_replicas_.load(event.removals);
@@ -60,6 +63,20 @@ Effects ControllerCore::on(const ControllerElected& event) {
   Effects effects = next();
   if (config_.auto_leader_rebalance) effects.wake_at = next_imbalance_check_;
   return effects;
+}
+
+void ControllerCore::distrust_all_states() {
+  for (const auto& [name, topic] : picture_.topics())
+    for (const auto& [index, partition] : topic.partitions) {
+      const TopicPartition tp{name, index};
+      const Replicas& replicas = partition.assignment.replicas;
+      if (picture_.is_unreadable(tp) || replicas.empty()) continue;
+      // A partition that was new in the backup may have records too.
+      if (!partition.state)
+        picture_.put_state(
+            tp, LeaderAndIsr{kNoLeader, topic.first_leader_epoch, replicas, false, {}, {}});
+      inquiries_.begin(tp, true);
+    }
 }
 
 // ---- Brokers
@@ -119,6 +136,8 @@ void ControllerCore::start_brokers(const std::vector<LiveBroker>& started) {
     announce_to_.insert(broker.view.id);
   }
   mark_on(ids);
+  for (const auto& [tp, inquiry] : inquiries_.all())
+    if (inquiry.is_restored) mark(tp);
   reassignments_.resume_after_start(ids);
 }
 
@@ -353,8 +372,9 @@ Effects ControllerCore::on(const PartitionStatesRepaired& event) {
   for (const auto& [tp, state] : event.states) {
     const std::optional<Replicas> failed = picture_.take_unreadable(tp);
     if (!failed || picture_.partition(tp) == nullptr) continue;
-    picture_.put_state(tp,
-                       state ? std::optional(without_unproven_eligibility(*state, epoch_)) : state);
+    picture_.put_state(
+        tp,
+        state ? std::optional(after_foreign_controllers(*state, own_controllers_since_)) : state);
     outbox_.metadata(tp);
     outbox_.tell_replicas(tp);
     mark(tp);
@@ -420,7 +440,8 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
       LeaderAndIsr state = *partition->state;
       state.isr = asked.isr;
       state.recovering = asked.recovering;
-      state.eligibility = eligible_.after(tp, state, asked.min_insync_replicas);
+      state.eligibility =
+          eligible_.after(tp, state, asked.min_insync_replicas, asked.committed_end);
       if (state != answer.state) {
         propose(effects, {tp, Cause::alter_partition, std::move(state), false,
                           alter_answer_->partitions.size()});

@@ -82,6 +82,7 @@ class ControllerCore {
   const Picture& picture() const { return picture_; }
   // The partitions whose replicas are being queried for their log end offsets.
   const std::map<TopicPartition, LogInquiry>& inquiries() const { return inquiries_.all(); }
+  Replicas awaited_brokers() const { return inquiries_.awaited_brokers(); }
   // If this is true, the runner must deliver LogInquiryHalfOver after half of the waiting time.
   bool has_inquiries_to_end() const { return inquiries_.has_any_to_end(); }
   // If this is true, the runner must deliver PostponedMetadataDue soon.
@@ -174,6 +175,7 @@ class ControllerCore {
 
   // ---- Brokers and topics (core.cc)
 
+  void distrust_all_states();
   void mark_on(const std::set<BrokerId>& brokers);
   void stop_brokers(const std::set<BrokerId>& gone);
   void start_brokers(const std::vector<LiveBroker>& started);
@@ -187,6 +189,7 @@ class ControllerCore {
 
   ControllerConfig config_;
   ControllerEpoch epoch_;
+  ControllerEpoch own_controllers_since_;
   Picture picture_;
   FullDisks full_disks_;
   Outbox outbox_{picture_, full_disks_, config_.id};

@@ -9,15 +9,6 @@
 #include "protocol/base/guard.h"
 
 namespace quokka {
-namespace {
-
-// True if the znode is gone, or if this controller has not yet confirmed its ELR for the next one.
-bool must_rewrite(const LeaderAndIsr& state, ControllerEpoch epoch) {
-  return state.partition_epoch.value < 0 ||
-         (!state.eligibility.empty() && state.controller_epoch < epoch);
-}
-
-}  // namespace
 
 Effects ControllerCore::next() {
   Effects effects;
@@ -73,7 +64,8 @@ void ControllerCore::propose_marked(Effects& effects) {
     }
     if (inquiries_.update(tp)) reassignments_.resume_after_inquiry(tp);
     std::optional<LeaderAndIsr> state = decide(tp, *partition, decided);
-    if (!state && partition->state && must_rewrite(*partition->state, epoch_) &&
+    // The state znode is gone.
+    if (!state && partition->state && partition->state->partition_epoch.value < 0 &&
         !picture_.is_deleting(tp.topic)) {
       state = partition->state;
       state->leader_epoch = state->leader_epoch.next();
@@ -164,8 +156,11 @@ std::optional<LeaderAndIsr> ControllerCore::decide_by_logs(const TopicPartition&
   const LogInquiries::Progress progress = inquiries_.progress(tp);
   bool may_elect = progress == LogInquiries::Progress::complete;
   if (progress == LogInquiries::Progress::needs_unclean) {
-    const std::optional<bool> allowed =
-        inquiries_.find(tp)->is_forced ? true : unclean_allowed(tp.topic, effects);
+    // The config of a backup is not the operator's decision.
+    const LogInquiry& inquiry = *inquiries_.find(tp);
+    const std::optional<bool> allowed = inquiry.is_forced || inquiry.is_restored
+                                            ? inquiry.is_forced
+                                            : unclean_allowed(tp.topic, effects);
     if (!allowed) return std::nullopt;
     may_elect = *allowed;
   }
@@ -197,16 +192,15 @@ void ControllerCore::propose(Effects& effects, Proposal proposal) {
     proposal.state.eligibility = eligible_.after_reassignment(proposal.tp, proposal.state);
   else if (proposal.cause != Cause::alter_partition)
     proposal.state.eligibility = eligible_.after(proposal.tp, proposal.state);
-  const bool ends_outage = before.state && before.state->leader.value < 0 &&
-                           proposal.state.leader.value >= 0 &&
-                           before.assignment.replicas.size() > 1;
-  if (guard_on("H21 k") && ends_outage &&
-      proposal.state.leader_epoch.value < INT32_MAX - kEpochsSkippedAfterOutage)
-    proposal.state.leader_epoch.value += kEpochsSkippedAfterOutage;
-  // After a ZooKeeper restore, the fixed jump above can repeat a leader epoch from before the
-  // restore. The controller epoch is therefore a lower bound, which quokka recover-metadata raises.
-  if (ends_outage && epoch_.value <= INT32_MAX / 2)
-    proposal.state.leader_epoch = std::max(proposal.state.leader_epoch, LeaderEpoch(epoch_.value));
+  const LogInquiry* inquiry = inquiries_.find(proposal.tp);
+  const bool is_restored = inquiry != nullptr && inquiry->is_restored;
+  const Replicas& replicas = before.assignment.replicas;
+  const bool ends_outage =
+      proposal.state.leader.value >= 0 &&
+      (is_restored || (before.state && before.state->leader.value < 0 && replicas.size() > 1));
+  if (ends_outage && guard_on("H21 k"))
+    proposal.state.leader_epoch = epoch_after_outage(proposal.state, replicas, is_restored);
+  if (ends_outage) proposal.state.eligibility.outage_epoch = proposal.state.leader_epoch;
   proposal.state.controller_epoch = epoch_;
   effects.state_writes.push_back(
       {proposal.tp, proposal.state, picture_.topic(proposal.tp.topic)->created});
@@ -408,7 +402,7 @@ void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutco
     if (current) current->partition_epoch = PartitionEpoch();
     if (current && proposal.cause == Cause::alter_partition) mark(proposal.tp);
   }
-  if (current) current = without_unproven_eligibility(*current, epoch_);
+  if (current) current = after_foreign_controllers(*current, own_controllers_since_);
   if (!current) inquiries_.end(proposal.tp);
   picture_.put_state(proposal.tp, std::move(current));
   outbox_.metadata(proposal.tp);

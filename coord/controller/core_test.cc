@@ -647,7 +647,7 @@ TEST(ControllerCore, H32AfterAFailureOfAllTheReplicaThatLostNothingLeads) {
   cluster.brokers();
   EXPECT_EQ(cluster.at(0).leader, BrokerId(2));
   EXPECT_EQ(cluster.at(0).isr, ids({2, 3}));
-  EXPECT_GT(cluster.at(0).leader_epoch, LeaderEpoch(kEpochsSkippedAfterOutage));
+  EXPECT_GT(cluster.at(0).leader_epoch, LeaderEpoch(100));
   EXPECT_FALSE(cluster.core->has_inquiries_to_end());
 }
 
@@ -685,7 +685,7 @@ TEST(ControllerCore, H21TheMostCompleteLogLeadsWhenLogsAreNewerThanTheState) {
   EXPECT_EQ(cluster.at(0).leader, BrokerId(-1));
   cluster.tell_end(2, 9, 9, 901);
   EXPECT_EQ(cluster.at(0).leader, BrokerId(2));
-  EXPECT_EQ(cluster.at(0).leader_epoch, LeaderEpoch(10 + kEpochsSkippedAfterOutage)) << "above all that replicas know";
+  EXPECT_GT(cluster.at(0).leader_epoch, LeaderEpoch(1'000'000)) << "above all that replicas know";
   EXPECT_EQ(cluster.at(0).isr, ids({2}));
   EXPECT_TRUE(cluster.core->inquiries().empty());
   cluster.tell_end(3, 10, 9, 900);
@@ -714,11 +714,11 @@ TEST(ControllerCore, H21AnAbsentReplicaIsWaitedForUnlessSomebodyAsksForAnUnclean
       cluster.tell_end(1, 3, 3, 100);
     }
     EXPECT_EQ(cluster.at(0).leader, BrokerId(3));
-    EXPECT_EQ(cluster.at(0).leader_epoch, LeaderEpoch(10 + kEpochsSkippedAfterOutage));
+    EXPECT_GT(cluster.at(0).leader_epoch, LeaderEpoch(1'000'000));
   }
 }
 
-TEST(ControllerCore, H21ATopicThatAllowsUncleanElectionsDoesNotWaitForAnAbsentReplica) {
+TEST(ControllerCore, H21TheConfigOfABackupAllowsNoUncleanElection) {
   RestoredCluster cluster;
   cluster.unclean_topics.insert("t");
   cluster.registered.erase(BrokerId(1));
@@ -726,6 +726,8 @@ TEST(ControllerCore, H21ATopicThatAllowsUncleanElectionsDoesNotWaitForAnAbsentRe
   cluster.tell_end(3, 9, 9, 900);
   EXPECT_EQ(cluster.at(0).leader, BrokerId(-1)) << "broker 2 will answer";
   cluster.tell_end(2, 9, 9, 900);
+  EXPECT_EQ(cluster.at(0).leader, BrokerId(-1));
+  cluster.handle(ElectionsRequested{ElectionType::unclean, {{"t", PartitionIndex(0)}}});
   EXPECT_EQ(cluster.at(0).leader, BrokerId(2));
   EXPECT_EQ(cluster.at(0).isr, ids({2, 3})) << "both logs end alike";
 }

@@ -73,22 +73,14 @@ bool only_unclean(const LeaderAndIsr& state, const Replicas& replicas, const Rep
   return !first_in_both(replicas, online, state.isr) && !intersection(replicas, online).empty();
 }
 
-std::optional<LeaderAndIsr> elect_by_logs(const LeaderAndIsr& state, const Replicas& replicas, const Replicas& online, const ReplicaLogs& logs) {
-  LeaderEpoch newest = state.leader_epoch;
-  for (const auto& [id, log] : logs) newest = std::max(newest, log.newest_epoch);
-  const auto end_of = [&](BrokerId id) {
-    const auto found = logs.find(id);
-    return found == logs.end() ? std::pair(LeaderEpoch(), Offset()) : std::pair(found->second.last_epoch, found->second.end);
-  };
-  Replicas candidates = intersection(replicas, online);
-  std::erase_if(candidates, [&](BrokerId id) { return end_of(id).second.value < 0; });
-  if (candidates.empty()) return elect_offline(state, replicas, online, false);
-  const BrokerId leader = *std::max_element(candidates.begin(), candidates.end(), [&](BrokerId a, BrokerId b) { return ends_before(logs.at(a), logs.at(b)); });
-  std::erase_if(candidates, [&](BrokerId id) { return end_of(id) != end_of(leader); });
-  LeaderAndIsr next = led_by(state, leader, std::move(candidates));
-  next.leader_epoch = newest.next();
-  next.recovering = false;
-  return next;
+LeaderEpoch epoch_after_outage(const LeaderAndIsr& elected, const Replicas& replicas, bool is_restored) {
+  // Brokers of release 0.4.0 recognize an outage by a gap of at least one block.
+  constexpr int32_t kBlock = 100, kBlocksSkippedAfterRestore = 10'000;
+  if (elected.leader_epoch.value > INT32_MAX / 2) return elected.leader_epoch;
+  const auto position = (std::ranges::find(replicas, elected.leader) - replicas.begin()) % std::ssize(replicas);
+  int32_t block = elected.leader_epoch.value / kBlock + 2 + (is_restored ? kBlocksSkippedAfterRestore : 0);
+  while (block % std::ssize(replicas) != position) ++block;
+  return LeaderEpoch(block * kBlock);
 }
 
 std::optional<LeaderAndIsr> elect_controlled_shutdown(const LeaderAndIsr& state, const Replicas& replicas, const Replicas& online,

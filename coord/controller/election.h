@@ -46,6 +46,9 @@ struct ReplicaLog {
   Offset high_watermark{};
   LogIntegrity integrity = LogIntegrity::unknown;
   int32_t min_insync_replicas = 0;
+  // These two are reported only for a restored state.
+  Offset start{};
+  std::map<Offset, LeaderEpoch> epochs{};  // the latest leader epochs, by their start offsets
 };
 using ReplicaLogs = std::map<BrokerId, ReplicaLog>;
 // Orders logs by their last leader epoch, and then by their end. A log that retention has emptied has no epoch, so only its end counts.
@@ -58,10 +61,10 @@ Replicas difference(const Replicas& replicas, const Replicas& removed);
 // "1,2,3"
 std::string str(const Replicas& replicas);
 
-// The leader epoch jumps by this amount after an outage of all in-sync replicas. A ZooKeeper that was restored from a backup lacks recent epochs,
-// which an absent replica may have in its log. The jump makes it unlikely that one is reused. Two leaders in the same epoch could write different
-// records, and followers would not detect the divergence.
-inline constexpr int32_t kEpochsSkippedAfterOutage = 100;
+// Returns the leader epoch for `elected`, which ends an outage of all in-sync replicas. ZooKeeper may have been restored without any live broker
+// knowing it, and two leaders in one epoch could write different records that followers would take for equal. So each replica takes such epochs
+// from blocks of its own. A known restore also skips all epochs that an absent replica can plausibly have.
+LeaderEpoch epoch_after_outage(const LeaderAndIsr& elected, const Replicas& replicas, bool is_restored);
 
 // Below, `online` are the replicas that may lead: their broker is live, not shutting down, and their log directory works. nullopt: nobody can be
 // elected. Every state returned has the next leader epoch and the partition epoch of the state it came from, which is the version to write at.
@@ -74,10 +77,6 @@ std::optional<LeaderAndIsr> elect_new(const Replicas& replicas, const Replicas& 
 std::optional<LeaderAndIsr> elect_offline(const LeaderAndIsr& state, const Replicas& replicas, const Replicas& online, bool unclean);
 // True when only an unclean election could find a leader.
 bool only_unclean(const LeaderAndIsr& state, const Replicas& replicas, const Replicas& online);
-
-// The state does not tell who has all committed records (log_inquiries.h): the replica whose log ends last leads, in an epoch above all that are
-// known. In sync are those whose logs end where its own does. If none says where its log ends, the first one in sync leads.
-std::optional<LeaderAndIsr> elect_by_logs(const LeaderAndIsr& state, const Replicas& replicas, const Replicas& online, const ReplicaLogs& logs);
 
 // The leader's broker is shutting down: as elect_offline, never unclean; all shutting down leave the in-sync set.
 std::optional<LeaderAndIsr> elect_controlled_shutdown(const LeaderAndIsr& state, const Replicas& replicas, const Replicas& online,

@@ -22,33 +22,45 @@ int32_t EligibleReplicas::estimated_minimum(const std::string& topic,
 }
 
 Eligibility EligibleReplicas::after(const TopicPartition& tp, const LeaderAndIsr& next,
-                                    int32_t leaders_minimum) const {
+                                    int32_t leaders_minimum, Offset committed_end) const {
   const PartitionPicture& partition = *picture_.partition(tp);
-  if (!guard_on("E1") || !partition.state || picture_.is_deleting(tp.topic)) return {};
+  if (!partition.state || picture_.is_deleting(tp.topic)) return {};
   const LeaderAndIsr& before = *partition.state;
+  const Eligibility& stored = before.eligibility;
   const LogInquiry* inquiry = inquiries_.find(tp);
-  if (inquiry != nullptr && inquiry->is_older) return {};
+  const bool is_restored = inquiry != nullptr && inquiry->is_restored;
+  Eligibility result;
+  result.outage_epoch = stored.outage_epoch;
+  result.is_restored = is_restored && next.leader.value < 0;
+  if (is_restored || !guard_on("E1")) return result;
+
+  const int32_t minimum =
+      leaders_minimum > 0 ? leaders_minimum : estimated_minimum(tp.topic, partition.assignment);
+  const int32_t copies = std::max({2, minimum, stored.min_isr});
+  const bool commits = next.leader.value >= 0 && std::ssize(next.isr) >= minimum;
   if (next.leader.value >= 0) {
     const LiveBroker* leader = picture_.broker(next.leader);
-    if (leader == nullptr || !leader->has_eligibility) return {};
+    if (leader == nullptr || !leader->has_eligibility) return result;
     // After an unclean election, the other logs may differ from the leader's.
-    if (next.recovering) return {};
-    const int32_t minimum =
-        leaders_minimum > 0 ? leaders_minimum : estimated_minimum(tp.topic, partition.assignment);
-    if (std::ssize(next.isr) >= minimum) return {};
+    if (next.recovering) return result;
+    if (std::ssize(next.isr) >= copies || (commits && !leader->has_generations)) return result;
   }
   const auto has_lost_records = [&](BrokerId id) {
     if (inquiry == nullptr || next.leader.value < 0) return false;
     const auto log = inquiry->logs.find(id);
     return log != inquiry->logs.end() && log->second.integrity == LogIntegrity::recreated;
   };
-  Eligibility result;
   for (const BrokerId id : difference(partition.assignment.replicas, next.isr)) {
-    if (contains(before.isr, id) || contains(before.eligibility.eligible, id))
-      (has_lost_records(id) ? result.last_known : result.eligible).push_back(id);
-    else if (contains(before.eligibility.last_known, id))
+    if (contains(before.isr, id) || contains(stored.eligible, id))
+      (commits || has_lost_records(id) ? result.last_known : result.eligible).push_back(id);
+    else if (contains(stored.last_known, id))
       result.last_known.push_back(id);
   }
+  if (copies > 2 && (!commits || !result.empty())) result.min_isr = copies;
+  const bool has_end =
+      stored.last_known_end.value >= 0 && difference(result.last_known, stored.last_known).empty();
+  if (!result.last_known.empty())
+    result.last_known_end = has_end ? stored.last_known_end : committed_end;
   return result;
 }
 
@@ -57,16 +69,21 @@ Eligibility EligibleReplicas::after_reassignment(const TopicPartition& tp,
   const PartitionPicture& partition = *picture_.partition(tp);
   if (is_reassigned(partition.assignment) &&
       difference(target_of(partition.assignment), next.isr).empty())
-    return {};
+    return {.eligible = {}, .last_known = {}, .outage_epoch = next.eligibility.outage_epoch};
   Eligibility result = after(tp, next);
   result.eligible = difference(result.eligible, partition.state->isr);
+  result.last_known = difference(result.last_known, partition.state->isr);
   return result;
 }
 
-LeaderAndIsr without_unproven_eligibility(LeaderAndIsr state, ControllerEpoch epoch) {
-  if (!guard_on("E3") || state.controller_epoch.value >= epoch.value - 1) return state;
-  for (const BrokerId id : std::exchange(state.eligibility.eligible, {}))
-    state.eligibility.last_known.push_back(id);
+LeaderAndIsr after_foreign_controllers(LeaderAndIsr state, ControllerEpoch own_controllers_since) {
+  if (state.controller_epoch >= own_controllers_since) return state;
+  Eligibility& facts = state.eligibility;
+  if (state.leader_epoch.value > 0) facts.outage_epoch = state.leader_epoch;
+  // If the last foreign controller has written this ELR, it has also maintained it.
+  if (!guard_on("E3") || state.controller_epoch.next() == own_controllers_since) return state;
+  for (const BrokerId id : std::exchange(facts.eligible, {})) facts.last_known.push_back(id);
+  facts.last_known_end = Offset();
   return state;
 }
 

@@ -36,8 +36,9 @@ class EligibleReplicas {
 
   // Returns the eligibility that goes with `next`, the successor of the partition's current state.
   // `leaders_minimum` is the min.insync.replicas of a leader that has proposed `next`, or 0.
-  Eligibility after(const TopicPartition& tp, const LeaderAndIsr& next,
-                    int32_t leaders_minimum = 0) const;
+  // `committed_end` is that leader's AlterIsr::committed_end.
+  Eligibility after(const TopicPartition& tp, const LeaderAndIsr& next, int32_t leaders_minimum = 0,
+                    Offset committed_end = {}) const;
   // The same for a step of a reassignment. The replicas that it takes out of the ISR are deleted.
   Eligibility after_reassignment(const TopicPartition& tp, const LeaderAndIsr& next) const;
 
@@ -53,9 +54,8 @@ class EligibleReplicas {
   std::map<std::string, int32_t> reported_;
 };
 
-// Prepares a stored state for the controller of `epoch`. Every controller of this release rewrites
-// the states that have an ELR. An older one has thus outlived a controller of Kafka or an earlier
-// release, and records may have been committed since.
-LeaderAndIsr without_unproven_eligibility(LeaderAndIsr state, ControllerEpoch epoch);
+// Makes the cautious assumptions about a state from before `own_controllers_since`. Controllers of
+// Kafka and earlier releases record no outages, and may have let a leader commit despite the ELR.
+LeaderAndIsr after_foreign_controllers(LeaderAndIsr state, ControllerEpoch own_controllers_since);
 
 }  // namespace quokka

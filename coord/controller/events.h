@@ -19,6 +19,7 @@
 #include "coord/controller/election.h"
 #include "coord/view/cluster_view.h"
 #include "coord/view/suspicions.h"
+#include "coord/znodes/recovery.h"
 #include "coord/znodes/removed_replica.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
@@ -37,6 +38,7 @@ struct LiveBroker {
   BrokerEpoch epoch;
   bool has_eligibility = false;       // see znodes::Broker
   bool has_metadata_digests = false;  // see znodes::Broker
+  bool has_generations = false;       // see znodes::Broker
 };
 
 // The content of /brokers/topics/<topic>.
@@ -78,6 +80,8 @@ struct ControllerElected {
   std::set<BrokerId> retired;                        // see RetiredBrokersChanged
   Suspicions suspicions;                             // see SuspicionsChanged
   RecordedRemovals removals;
+  znodes::Generation generation;
+  ControllerEpoch own_controllers_since;  // see znodes::ControllerRun
   MonoTime now;
 };
 
@@ -173,6 +177,7 @@ struct AlterIsr {
   int32_t min_insync_replicas = 0;  // the value that the leader applies; 0 if it does not report it
   // If this is not -1, the leader proposes no ISR, but asks for a leader epoch above this one.
   LeaderEpoch leader_epoch_above{};
+  Offset committed_end{};  // no record from this offset on is committed; -1 if it is not reported
 };
 struct AlterIsrRequest {
   BrokerId broker;
@@ -236,7 +241,7 @@ struct ReplicaAnswer {
   ReplicaAnswer(ErrorCode its_error = ErrorCode::NONE, ReplicaLog its_log = {},
                 SpaceLevel its_space = SpaceLevel::ample,
                 StoreAccess its_store = StoreAccess::unknown)
-      : error(its_error), log(its_log), space(its_space), store(its_store) {}
+      : error(its_error), log(std::move(its_log)), space(its_space), store(its_store) {}
   ErrorCode error;
   ReplicaLog log;     // only in LeaderAndIsr responses, and not from Apache Kafka brokers
   SpaceLevel space;   // the same

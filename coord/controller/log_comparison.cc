@@ -15,6 +15,9 @@ LogComparison::LogComparison(const LeaderAndIsr& state, const Replicas& replicas
     if (is_holder) holders_.push_back(id);
     if (is_holder || contains(state.eligibility.last_known, id)) candidates_.push_back(id);
   }
+  const Offset shared_end = state.eligibility.last_known_end;
+  const std::optional<BrokerId> best = longest_of(holders_);
+  if (shared_end.value >= 0 && best && logs.at(*best).end >= shared_end) candidates_ = holders_;
 }
 
 bool LogComparison::has_intact_holder() const {
@@ -39,12 +42,10 @@ bool LogComparison::is_conclusive() const {
     needed = std::max(needed, log.min_insync_replicas);
     if (log.end.value >= 0 && log.integrity != LogIntegrity::recreated) ++compared;
   }
-  // The config may have been lowered during the outage. The ISR was below it when the ELR formed,
-  // and a crashed replica never suffices while another one is known to have had every record.
-  if (needed > 0 && holders_.size() > 1) {
-    const size_t below = state_.eligibility.eligible.empty() ? 1 : state_.isr.size();
-    needed = std::max(needed, static_cast<int32_t>(below) + 1);
-  }
+  // The config may have been lowered. A crashed replica never suffices while another one may have
+  // records that it has lost.
+  if (needed > 0 && candidates_.size() > 1)
+    needed = std::max({needed, 2, state_.eligibility.min_isr});
   return (needed > 0 && compared >= needed) ||
          (compared > 0 && difference(candidates_, responders_).empty());
 }

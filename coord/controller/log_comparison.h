@@ -41,7 +41,8 @@ class LogComparison {
   const ReplicaLogs& logs_;
   Replicas responders_;
   Replicas holders_;
-  Replicas candidates_;  // the holders and the last known ELR
+  // The holders, and the last known ELR unless a holder has all records that it helped to commit.
+  Replicas candidates_;
 };
 
 }  // namespace quokka

@@ -27,8 +27,8 @@ const LogInquiry* LogInquiries::find(const TopicPartition& tp) const {
   return found == inquiries_.end() ? nullptr : &found->second;
 }
 
-void LogInquiries::begin(const TopicPartition& tp, bool is_older) {
-  inquiries_[tp].is_older = is_older;
+void LogInquiries::begin(const TopicPartition& tp, bool is_restored) {
+  inquiries_[tp].is_restored = is_restored;
   outbox_.tell_replicas(tp);  // the responses carry the log end offsets
 }
 
@@ -38,10 +38,24 @@ LogComparison LogInquiries::compare(const TopicPartition& tp) const {
           find(tp)->logs};
 }
 
+RestoreComparison LogInquiries::compare_restored(const TopicPartition& tp) const {
+  const PartitionPicture& partition = *picture_.partition(tp);
+  return {intersection(partition.assignment.replicas, picture_.online(tp, partition)),
+          find(tp)->logs};
+}
+
+Replicas LogInquiries::awaited_brokers() const {
+  Replicas brokers = awaited_;
+  std::erase_if(brokers, [&](BrokerId id) {
+    return picture_.broker(id) != nullptr && !picture_.broker(id)->has_generations;
+  });
+  return brokers;
+}
+
 bool LogInquiries::is_contested(const TopicPartition& tp) const {
   const LogInquiry* inquiry = find(tp);
   if (inquiry == nullptr) return false;
-  return inquiry->is_older || std::ranges::any_of(compare(tp).holders(), [&](BrokerId id) {
+  return inquiry->is_restored || std::ranges::any_of(compare(tp).holders(), [&](BrokerId id) {
            return picture_.is_online(id, tp);
          });
 }
@@ -75,7 +89,9 @@ bool LogInquiries::update(const TopicPartition& tp) {
     end(tp);
     return false;
   }
-  if (const LogInquiry* known = find(tp); known == nullptr || !known->is_older) {
+  if (partition.state->eligibility.is_restored && (!contains(tp) || !find(tp)->is_restored))
+    begin(tp, true);
+  if (const LogInquiry* known = find(tp); known == nullptr || !known->is_restored) {
     // If all in-sync replicas fail, they stay in the ISR (without_replicas).
     const LeaderAndIsr& state = *partition.state;
     if (!guard_on("H32 g") || state.leader.value >= 0) return end(tp);
@@ -125,11 +141,11 @@ bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const Repli
   const bool is_newer =
       log.newest_epoch > partition.state->leader_epoch && log.newest_epoch.value < INT32_MAX;
   const LogInquiry* known = find(tp);
-  if (guard_on("H21 h") && is_newer && (known == nullptr || !known->is_older)) begin(tp, true);
+  if (guard_on("H21 h") && is_newer && (known == nullptr || !known->is_restored)) begin(tp, true);
   const auto inquiry = inquiries_.find(tp);
   if (inquiry == inquiries_.end()) return false;
   // The response is to an earlier request, and the log may have grown since.
-  if (!inquiry->second.is_older && log.integrity != LogIntegrity::unknown &&
+  if (!inquiry->second.is_restored && log.integrity != LogIntegrity::unknown &&
       log.newest_epoch < partition.state->leader_epoch)
     return false;
   inquiry->second.logs[broker] = log;
@@ -155,7 +171,7 @@ std::vector<TopicPartition> LogInquiries::on_half_over() {
 
 bool LogInquiries::has_any_to_end() const {
   return std::any_of(inquiries_.begin(), inquiries_.end(), [](const auto& each) {
-    return (!each.second.is_older || each.second.is_forced) && !each.second.is_overdue;
+    return (!each.second.is_restored || each.second.is_forced) && !each.second.is_overdue;
   });
 }
 
@@ -167,17 +183,20 @@ void LogInquiries::end_all_of(const std::string& topic) {
 LogInquiries::Progress LogInquiries::progress_after_restore(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   const LogInquiry& inquiry = *find(tp);
-  Replicas silent = partition.assignment.replicas;
-  std::erase_if(silent, [&](BrokerId id) { return inquiry.logs.contains(id); });
-  if (silent.empty()) return Progress::complete;
-  const bool expects_more = !intersection(silent, picture_.present(tp, partition)).empty();
-  return expects_more && !(inquiry.is_forced && inquiry.is_overdue) ? Progress::waits
-                                                                    : Progress::needs_unclean;
+  bool is_complete = awaited_brokers().empty();
+  for (const BrokerId id : partition.assignment.replicas) {
+    const bool is_online = picture_.is_online(id, tp), has_reported = inquiry.logs.contains(id);
+    if (is_online && !has_reported && !(inquiry.is_forced && inquiry.is_overdue))
+      return Progress::waits;
+    is_complete = is_complete && is_online && has_reported;
+  }
+  return is_complete && compare_restored(tp).is_conclusive() ? Progress::complete
+                                                             : Progress::needs_unclean;
 }
 
 LogInquiries::Progress LogInquiries::progress(const TopicPartition& tp) const {
   const LogInquiry& inquiry = *find(tp);
-  if (inquiry.is_older) return progress_after_restore(tp);
+  if (inquiry.is_restored) return progress_after_restore(tp);
   const PartitionPicture& partition = *picture_.partition(tp);
   const LogComparison logs = compare(tp);
   if (logs.responders().empty()) return Progress::waits;
@@ -199,13 +218,11 @@ LogInquiries::Progress LogInquiries::progress(const TopicPartition& tp) const {
 std::optional<LeaderAndIsr> LogInquiries::decide(const TopicPartition& tp, bool may_elect) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   const LeaderAndIsr& state = *partition.state;
+  const bool is_restored = find(tp)->is_restored;
   if (may_elect || !guard_on("H21 i"))
-    if (auto elected = find(tp)->is_older
-                           ? elect_by_logs(state, partition.assignment.replicas,
-                                           picture_.online(tp, partition), find(tp)->logs)
-                           : compare(tp).elect())
+    if (auto elected = is_restored ? compare_restored(tp).elect(state) : compare(tp).elect())
       return above_all_records(*std::move(elected), find(tp)->logs);
-  if (state.leader.value < 0) return std::nullopt;
+  if (state.leader.value < 0 && state.eligibility.is_restored == is_restored) return std::nullopt;
   LeaderAndIsr none = state;
   none.leader = kNoLeader;
   none.leader_epoch = state.leader_epoch.next();

@@ -5,10 +5,10 @@
 // - The partition has no leader, because its whole ISR has failed, and a replica is live. The
 //   controller waits a few seconds for offline replicas. LogComparison then names the leader, and
 //   decides whether its election is clean.
-// - A replica knows a newer state than ZooKeeper, as after ZooKeeper was restored from a backup, so
-//   the stored leader and ISR are stale. Any replica may be the only one with the last committed
-//   records, so the controller waits for all of them, without a timeout. While one is offline, only
-//   an unclean election, enabled or requested by an operator, yields a leader.
+// - ZooKeeper was restored, or a replica knows a newer state than ZooKeeper. Any broker may be the
+//   only one with the last committed records, so the controller waits for all of them, without a
+//   timeout. RestoreComparison then names the leader. If a broker stays away or the logs have
+//   diverged, only an unclean election that an operator requests yields a leader.
 //
 // ControllerCore owns it and proposes the elected leaders.
 #pragma once
@@ -23,6 +23,7 @@
 #include "coord/controller/log_comparison.h"
 #include "coord/controller/outbox.h"
 #include "coord/controller/picture.h"
+#include "coord/controller/restore_comparison.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
@@ -30,7 +31,7 @@ namespace quokka {
 struct LogInquiry {
   ReplicaLogs logs;  // the logs of the replicas that have responded
   // True if the state in ZooKeeper is stale, false if all in-sync replicas failed.
-  bool is_older = false;
+  bool is_restored = false;
   bool is_half_over = false;  // half of the waiting time has passed
   bool is_overdue = false;    // the wait for offline replicas has timed out
   bool is_forced = false;     // an operator has requested an unclean election
@@ -59,6 +60,13 @@ class LogInquiries {
   ErrorCode check_epoch_request(BrokerId leader, const TopicPartition& tp,
                                 const AlterIsr& asked) const;
 
+  // These brokers may have replicas that ZooKeeper lacks. Each one ends this controller's term when
+  // it has added them, except for Kafka and earlier releases, which only have to register.
+  void await_brokers(Replicas brokers) { awaited_ = std::move(brokers); }
+  Replicas awaited_brokers() const;
+
+  // The partition must have a state.
+  void begin(const TopicPartition& tp, bool is_restored);
   // Begins, continues or abandons the partition's inquiry according to its live replicas. Call it
   // before each decision. Returns true if it has abandoned one.
   bool update(const TopicPartition& tp);
@@ -94,11 +102,12 @@ class LogInquiries {
  private:
   LogComparison compare(const TopicPartition& tp) const;
   Progress progress_after_restore(const TopicPartition& tp) const;
-  void begin(const TopicPartition& tp, bool is_older);
+  RestoreComparison compare_restored(const TopicPartition& tp) const;
 
   const Picture& picture_;
   Outbox& outbox_;
   std::map<TopicPartition, LogInquiry> inquiries_;
+  Replicas awaited_;
   std::set<BrokerId> reporters_;  // the brokers that have reported logs since they registered
 };
 

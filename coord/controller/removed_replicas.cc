@@ -6,7 +6,7 @@ void RemovedReplicas::load(const RecordedRemovals& recorded) {
   for (const auto& [broker, replicas] : recorded)
     for (const auto& [tp, replica] : replicas) {
       const Removal& removal =
-          removals_[broker][tp] = {replica, Step::pending, true, is_assigned(broker, tp)};
+          removals_[broker][tp] = {replica, Step::pending, is_assigned(broker, tp)};
       if (is_obsolete(broker, tp, removal))
         forget(broker, tp);
       else
@@ -23,26 +23,21 @@ void RemovedReplicas::remove(const TopicPartition& tp, const Replicas& replicas)
     // A broker that is shutting down may stop before it handles this request, and a response to an
     // earlier StopReplica may still arrive.
     if (picture_.is_eligible(id)) removal->step = Step::requested;
-    if (!picture_.is_eligible(id) || removal->is_recorded) record(id, tp, *removal);
   }
 }
 
 void RemovedReplicas::remove_later(BrokerId broker, const TopicPartition& tp) {
-  if (Removal* removal = add(broker, tp, kEpochDuringDelete)) record(broker, tp, *removal);
+  add(broker, tp, kEpochDuringDelete);
 }
 
 RemovedReplicas::Removal* RemovedReplicas::add(BrokerId broker, const TopicPartition& tp,
                                                LeaderEpoch leader_epoch) {
   if (has_older_log(picture_, broker, tp)) return nullptr;
   Removal& removal = removals_[broker][tp];
-  removal = {{picture_.topic(tp.topic)->id, leader_epoch}, Step::pending, removal.is_recorded};
+  removal = {{picture_.topic(tp.topic)->id, leader_epoch}, Step::pending};
+  changed_.emplace(broker, tp.topic);
   picture_.removed_logs.put(broker, tp, removal.replica.topic_id);
   return &removal;
-}
-
-void RemovedReplicas::record(BrokerId broker, const TopicPartition& tp, Removal& removal) {
-  removal.is_recorded = true;
-  changed_.emplace(broker, tp.topic);
 }
 
 void RemovedReplicas::on_brokers_failed(const std::set<BrokerId>& brokers) {
@@ -51,7 +46,6 @@ void RemovedReplicas::on_brokers_failed(const std::set<BrokerId>& brokers) {
     for (auto& [tp, removal] : removals) {
       removal.step = Step::pending;
       picture_.removed_logs.put(broker, tp, removal.replica.topic_id);
-      if (!removal.is_recorded) record(broker, tp, removal);
     }
   }
 }
@@ -65,7 +59,6 @@ void RemovedReplicas::on_stop_replica_answered(BrokerId broker, const TopicParti
   // FENCED_LEADER_EPOCH means that the broker has been a replica again since the removal.
   if (error == ErrorCode::NONE || error == ErrorCode::FENCED_LEADER_EPOCH)
     return forget(broker, tp);
-  if (!found->second.is_recorded) record(broker, tp, found->second);
   if (error != ErrorCode::KAFKA_STORAGE_ERROR) return;
   // The broker cannot serve the old log, and it may have another directory for a new one.
   found->second.step = Step::storage_error;
@@ -135,7 +128,8 @@ void RemovedReplicas::release(BrokerId broker, const TopicPartition& tp) {
 void RemovedReplicas::forget(BrokerId broker, const TopicPartition& tp) {
   release(broker, tp);
   std::map<TopicPartition, Removal>& removals = removals_.at(broker);
-  if (removals.extract(tp).mapped().is_recorded) changed_.emplace(broker, tp.topic);
+  changed_.emplace(broker, tp.topic);
+  removals.erase(tp);
   if (removals.empty()) removals_.erase(broker);
 }
 
@@ -147,7 +141,7 @@ std::vector<RemovalRecordWrite> RemovedReplicas::take_writes() {
     if (removals == removals_.end()) continue;
     for (auto at = removals->second.lower_bound({topic, PartitionIndex(0)});
          at != removals->second.end() && at->first.topic == topic; ++at)
-      if (at->second.is_recorded) writes.back().record[at->first.partition] = at->second.replica;
+      writes.back().record[at->first.partition] = at->second.replica;
   }
   return writes;
 }

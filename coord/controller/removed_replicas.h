@@ -1,6 +1,6 @@
 // Tracks the replicas that a reassignment or a topic deletion has removed, until their broker
-// confirms that it has deleted the log. If the broker cannot confirm that now, the removal is
-// recorded in ZooKeeper, and any later controller sends StopReplica when the broker returns.
+// confirms that it has deleted the log. Every removal is recorded in ZooKeeper, because a broker
+// that is still registered may have failed. Any later controller repeats the StopReplica request.
 //
 // Until then, the broker's replica of a new topic with the same name counts as offline. The old log
 // therefore cannot pass for the new one, even if it has no topic id or the broker is Kafka.
@@ -51,7 +51,6 @@ class RemovedReplicas {
   struct Removal {
     znodes::RemovedReplica replica;
     Step step = Step::pending;
-    bool is_recorded = false;
     // The broker had a replica of a newer topic when this controller was elected. A controller that
     // ignores the records may have let it replace the log.
     bool may_be_replaced = false;
@@ -59,7 +58,6 @@ class RemovedReplicas {
 
   // Returns nullptr if the broker still has to delete the log of an earlier topic of this name.
   Removal* add(BrokerId broker, const TopicPartition& tp, LeaderEpoch leader_epoch);
-  void record(BrokerId broker, const TopicPartition& tp, Removal& removal);
   void release(BrokerId broker, const TopicPartition& tp);
   void forget(BrokerId broker, const TopicPartition& tp);
   bool is_assigned(BrokerId broker, const TopicPartition& tp) const;

@@ -132,11 +132,9 @@ TEST_F(RemovedReplicasTest, AReassignmentsRemovalSurvivesFailover) {
   EXPECT_THAT(requests(), ElementsAre("delete old log"));
 }
 
-TEST_F(RemovedReplicasTest, OnlyAnUnconfirmedRemovalIsRecorded) {
+TEST_F(RemovedReplicasTest, ARemovalIsRecordedAlthoughItsBrokerIsRegistered) {
   start(kLost);
   move_to({kLeader});
-  EXPECT_THAT(removals, IsEmpty());
-  fail(kLost);
   EXPECT_TRUE(removals.contains(kLost));
 }
 

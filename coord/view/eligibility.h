@@ -9,14 +9,23 @@
 
 namespace quokka {
 
-// The replicas that left the ISR after the last record was committed (KIP-966). A leader does not
-// advance its high watermark while either list has a member.
+// The facts about a partition's past that the controller stores beside the ISR.
 struct Eligibility {
-  // The eligible leader replicas (ELR). Each has every committed record if its log is intact.
+  // The eligible leader replicas (ELR, KIP-966), which left the ISR after the last record was
+  // committed. A leader does not advance its high watermark while there is one.
   std::vector<BrokerId> eligible;
-  // Former members of the ELR that may lack committed records. An election waits for their logs
-  // and compares them, but does not take them as proof.
+  // Former members of the ISR or ELR that may lack committed records, but may also have some that a
+  // crash takes from a small ISR. An election compares their logs, but does not take them as proof.
   std::vector<BrokerId> last_known;
+  // They have helped to commit no record from this offset on. It is -1 until a leader reports it.
+  Offset last_known_end{};
+  // The min.insync.replicas under which the ISR became too small, if that was above 2. It still
+  // applies to the earlier records if the config is lowered.
+  int32_t min_isr = 0;
+  // The leader epoch of the latest election after the whole ISR had failed, or -1.
+  LeaderEpoch outage_epoch{};
+  // The state is older than the logs. There is no leader until all of them have been compared.
+  bool is_restored = false;
 
   bool empty() const { return eligible.empty() && last_known.empty(); }
   bool operator==(const Eligibility&) const = default;

@@ -16,6 +16,7 @@ constexpr std::string_view kTieringKey = "quokka_tiered_storage";
 constexpr std::string_view kEligibilityKey = "quokka_elr";
 constexpr std::string_view kHeartbeatsKey = "quokka_heartbeats";
 constexpr std::string_view kMetadataDigestsKey = "quokka_metadata_digests";
+constexpr std::string_view kGenerationsKey = "quokka_generations";
 
 constexpr std::string_view kProtocolNames[] = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
 
@@ -123,6 +124,7 @@ std::string encode(const Broker& broker) {
   if (broker.has_eligibility) json.field(kEligibilityKey, 1);
   if (broker.has_heartbeats) json.field(kHeartbeatsKey, 1);
   if (broker.has_metadata_digests) json.field(kMetadataDigestsKey, 1);
+  if (broker.has_generations) json.field(kGenerationsKey, 1);
   if (broker.has_consumer_protocol) json.field(kConsumerProtocolKey, 1);
   return json.close().take();
 }
@@ -140,6 +142,7 @@ Result<Broker> parse_broker(BrokerId id, std::string_view text) {
   broker.has_eligibility = reader.int32(root, kEligibilityKey, 0) > 0;
   broker.has_heartbeats = reader.int32(root, kHeartbeatsKey, 0) > 0;
   broker.has_metadata_digests = reader.int32(root, kMetadataDigestsKey, 0) > 0;
+  broker.has_generations = reader.int32(root, kGenerationsKey, 0) > 0;
   broker.is_quokka = reader.int32(root, kQuokkaKey, 0) > 0;
   broker.timestamp.ms = reader.quoted_integer(root, "timestamp", 0);
   if (const JsonValue* rack = reader.find(root, "rack"); rack != nullptr) broker.rack = reader.string(root, "rack");

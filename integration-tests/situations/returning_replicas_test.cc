@@ -61,8 +61,7 @@ class ReturningReplicasTest : public ::testing::Test {
     cluster_.stop_broker(3);
     ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
       const auto state = znodes_.partition_state("t", 0);
-      return znodes_.controller() == 1 && state->isr.size() == 1 &&
-             znodes_.text("/controller_epoch") == std::to_string(state->controller_epoch.value) &&
+      return state->isr.size() == 1 &&
              tool(1, {"kafka-topics", "--describe", "--topic", "t"}).find("Isr: 1\tElr: 3\t") !=
                  std::string::npos;
     }));
@@ -108,6 +107,42 @@ TEST_F(ReturningReplicasTest, ALastInSyncReplicaWithoutItsTailWaitsForTheOthers)
   start({2, 3});
   ASSERT_TRUE(has_leader_and_in_sync(3));
   EXPECT_EQ(records_of(cluster_.bootstrap(), "t").size(), 100u);
+}
+
+TEST_F(ReturningReplicasTest, ALowerMinIsrDoesNotEndangerEarlierRecords) {
+  create({"min.insync.replicas=2"});
+  produce(100);
+  for (const int id : {2, 3}) cluster_.stop_broker(id);
+  tool(1, {"kafka-configs", "--alter", "--topic", "t", "--add-config", "min.insync.replicas=1"});
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] {
+    return znodes_.partition_state("t", 0)->eligibility.eligible.empty();
+  }));
+  cluster_.kill_broker(1);
+  const std::string segment = cluster_.data_directory(1) + "/t-0/00000000000000000000.log";
+  std::filesystem::resize_file(segment, std::filesystem::file_size(segment) / 2);
+  start({1});
+  ASSERT_TRUE(explains("may have lost its tail")) << cluster_.explanation();
+  start({2, 3});
+  ASSERT_TRUE(has_leader_and_in_sync(3));
+  EXPECT_EQ(records_of(cluster_.bootstrap(), "t").size(), 100u);
+}
+
+TEST_F(ReturningReplicasTest, AFrozenReplicaIsRemovedAlthoughTheControllerDies) {
+  create({});
+  produce(10);
+  const int controller = znodes_.controller(), frozen = controller % 3 + 1;
+  cluster_.broker(frozen).pause();
+  znodes_.write("/admin/reassign_partitions",
+                R"({"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[)" +
+                    std::to_string(controller) + "]}]}");
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] {
+    return std::ranges::count(znodes_.children("/admin"), "reassign_partitions") == 0;
+  }));
+  for (const int id : {controller, frozen}) cluster_.kill_broker(id);
+  start({controller, frozen});
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] {
+    return !std::filesystem::exists(cluster_.data_directory(frozen) + "/t-0");
+  }));
 }
 
 TEST_F(ReturningReplicasTest, AnUncleanElectionCostsWhatExplainHasAnnounced) {

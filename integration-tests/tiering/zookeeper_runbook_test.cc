@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <regex>
+#include <thread>
 
 #include "integration-tests/clients/cluster_fixture.h"
 #include "integration-tests/faults/shell.h"
@@ -111,16 +112,31 @@ class ZookeeperRunbookTest : public testing::Test {
   }
 
   void follow_runbook(bool has_backup) {
-    EXPECT_THAT(run(steps_.at(3)).output, testing::HasSubstr("Brokers are registered"));
+    EXPECT_THAT(run(steps_.at(2)).output, testing::HasSubstr("Brokers are registered"));
     cluster_.kill_all_brokers();
     cluster_.zookeeper(1).kill();
     fs::remove_all(zookeeper_data_);
     if (has_backup) fs::copy(backup_, zookeeper_data_);
     cluster_.start_zookeeper(1);
     cluster_.wait_for_zookeeper(1);
-    for (const int id : {2, 1}) follow(3, id);
+    pause();
+    if (!has_backup) follow(2, 2);
+    for (const int id : {2, 1}) {
+      pause();
+      cluster_.start_broker(id);
+    }
     cluster_.start_all_brokers();
-    follow(5);
+    for (const int step : {4, 5}) {
+      pause();
+      follow(step);
+    }
+    pause();
+  }
+
+  // A slow operator must lose nothing. `check.sh --long runbook` sets the variable to a minute.
+  static void pause() {
+    if (const char* seconds = std::getenv("QUOKKA_RUNBOOK_PAUSE_SECONDS"))
+      std::this_thread::sleep_for(std::chrono::seconds(std::stoi(seconds)));
   }
 
   // Runs the kafka-configs.sh command that the checks of step 6 advise.
@@ -139,10 +155,12 @@ class ZookeeperRunbookTest : public testing::Test {
     EXPECT_TRUE(eventually_slowly(kWaitMs, [&] {
       return follow(6).find("Nothing is wrong") != std::string::npos;
     })) << cluster_.explanation();
+    const std::string describe =
+        "kafka-share-groups.sh --bootstrap-server $BROKERS --describe --group workers";
     // The lag is unknown until the new leader serves the end offset.
     EXPECT_TRUE(eventually_slowly(kWaitMs, [&] {
-      return std::regex_search(follow(7), std::regex("workers +jobs +0 +3 +7"));
-    })) << follow(7);
+      return std::regex_search(run(describe).output, std::regex("workers +jobs +0 +3 +7"));
+    })) << run(describe).output;
     produce("jobs", 10);
     await_remote_only("jobs", 20);
     EXPECT_EQ(records_of(cluster_.bootstrap(), "jobs").size(), 20u);

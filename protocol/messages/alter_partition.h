@@ -5,6 +5,7 @@
 // Not in Kafka: tag 25 of a partition is the leader's min.insync.replicas. In the response, it says that the partition has eligible leader replicas.
 // With tags 26 and 27, the leader proposes no ISR, but asks for a leader epoch above tag 27. Tag 26 then has its current leader epoch, and the
 // ordinary field has -1, so that a controller that does not know the tags changes nothing and responds with FENCED_LEADER_EPOCH.
+// Tag 28 is an offset from which on no record is committed.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -31,6 +32,7 @@ struct AlterPartitionRequest {
       int32_t min_insync_replicas = 0;
       LeaderEpoch current_leader_epoch{-1};
       LeaderEpoch leader_epoch_above{-1};
+      Offset committed_end{-1};
     };
     std::string_view topic_name;
     Uuid topic_id;
@@ -55,6 +57,7 @@ inline void fields(Codec& c, AlterPartitionRequest::TopicData::PartitionData& m)
   c.tag(m.min_insync_replicas, 25, "min_insync_replicas", always());
   c.tag(m.current_leader_epoch, 26, "current_leader_epoch", always());
   c.tag(m.leader_epoch_above, 27, "leader_epoch_above", always());
+  c.tag(m.committed_end, 28, "committed_end", always());
 }
 inline void fields(Codec& c, AlterPartitionRequest::TopicData& m) {
   c.field(m.topic_name, "topic_name", until(1).or_dropped());

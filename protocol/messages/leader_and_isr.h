@@ -7,7 +7,8 @@
 // (replica_table.cc). Kafka's brokers pass over it. Replicas answer those who send it with tags 29 to 31 of a partition: the newest leader epoch that
 // they know, and the epoch and offset at which their log ends.
 // Tags 24 to 28 add their high watermark, LogIntegrity, min.insync.replicas, SpaceLevel and StoreAccess. In the request, tag 25 of a partition says
-// that it has eligible leader replicas.
+// that it has eligible leader replicas, tag 26 asks the leader for Eligibility::last_known_end, and tags 27 and 28 are Eligibility::outage_epoch and
+// is_restored. The latter asks for the log start offset and the leader epochs, in tags 22 and 23. Tag 31 of the request says that outages are recorded.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -33,6 +34,9 @@ struct LeaderAndIsrRequest {
     bool is_new = false;
     int8_t leader_recovery_state = 0;
     bool has_eligible = false;
+    bool asks_for_committed_end = false;
+    LeaderEpoch outage_epoch{-1};
+    bool is_restored = false;
   };
   struct LeaderAndIsrTopicState {
     std::string_view topic_name;
@@ -53,6 +57,7 @@ struct LeaderAndIsrRequest {
   Array<LeaderAndIsrPartitionState> ungrouped_partition_states;
   Array<LeaderAndIsrTopicState> topic_states;
   Array<LeaderAndIsrLiveLeader> live_leaders;
+  bool records_outages = false;
 };
 
 inline void fields(Codec& c, LeaderAndIsrRequest::LeaderAndIsrPartitionState& m) {
@@ -69,6 +74,9 @@ inline void fields(Codec& c, LeaderAndIsrRequest::LeaderAndIsrPartitionState& m)
   c.field(m.is_new, "is_new", since(1).or_dropped());
   c.field(m.leader_recovery_state, "leader_recovery_state", since(6));
   c.tag(m.has_eligible, 25, "has_eligible", since(4));
+  c.tag(m.asks_for_committed_end, 26, "asks_for_committed_end", since(4));
+  c.tag(m.outage_epoch, 27, "outage_epoch", since(4));
+  c.tag(m.is_restored, 28, "is_restored", since(4));
 }
 inline void fields(Codec& c, LeaderAndIsrRequest::LeaderAndIsrTopicState& m) {
   c.field(m.topic_name, "topic_name", since(2));
@@ -90,12 +98,17 @@ inline void fields(Codec& c, LeaderAndIsrRequest& m) {
   c.field(m.ungrouped_partition_states, "ungrouped_partition_states", until(1));
   c.field(m.topic_states, "topic_states", since(2));
   c.field(m.live_leaders, "live_leaders");
+  c.tag(m.records_outages, 31, "records_outages", since(4));
 }
 
 struct LeaderAndIsrResponse {
   static constexpr const char* kName = "LeaderAndIsrResponse";
   static constexpr ApiKey kApiKey = ApiKey::LEADER_AND_ISR;
   static constexpr int16_t kVersionMin = 0, kVersionMax = 7, kFlexibleFrom = 4;
+  struct LeaderAndIsrEpoch {
+    LeaderEpoch epoch;
+    Offset start_offset;
+  };
   struct LeaderAndIsrPartitionError {
     std::string_view topic_name;
     PartitionIndex partition_index;
@@ -108,6 +121,8 @@ struct LeaderAndIsrResponse {
     int32_t min_insync_replicas = 0;
     int8_t space_level = 0;
     int8_t store_access = 0;
+    Offset log_start{-1};
+    Array<LeaderAndIsrEpoch> epochs{};
   };
   struct LeaderAndIsrTopicError {
     Uuid topic_id;
@@ -118,10 +133,16 @@ struct LeaderAndIsrResponse {
   Array<LeaderAndIsrTopicError> topics;
 };
 
+inline void fields(Codec& c, LeaderAndIsrResponse::LeaderAndIsrEpoch& m) {
+  c.field(m.epoch, "epoch");
+  c.field(m.start_offset, "start_offset");
+}
 inline void fields(Codec& c, LeaderAndIsrResponse::LeaderAndIsrPartitionError& m) {
   c.field(m.topic_name, "topic_name", until(4).or_dropped());
   c.field(m.partition_index, "partition_index");
   c.field(m.error_code, "error_code");
+  c.tag(m.log_start, 22, "log_start", since(5).or_dropped());
+  c.tag(m.epochs, 23, "epochs", since(5).or_dropped());
   c.tag(m.high_watermark, 24, "high_watermark", since(5).or_dropped());
   c.tag(m.integrity, 25, "integrity", since(5).or_dropped());
   c.tag(m.min_insync_replicas, 26, "min_insync_replicas", since(5).or_dropped());

@@ -26,6 +26,7 @@ struct StopReplicaRequest {
       LeaderEpoch leader_epoch;
       bool delete_partition = false;
       Uuid topic_id = {};  // an extension: if it is not zero, a log with another topic id is left alone
+      LeaderEpoch outage_epoch{-1};  // an extension that goes with topic_id: Eligibility::outage_epoch, 0 for none, or -1 if it is not known
     };
     std::string_view topic_name;
     Array<StopReplicaPartitionState> partition_states;
@@ -52,6 +53,7 @@ inline void fields(Codec& c, StopReplicaRequest::StopReplicaTopicState::StopRepl
   c.field(m.partition_index, "partition_index", since(3));
   c.field(m.leader_epoch, "leader_epoch", since(3));
   c.field(m.delete_partition, "delete_partition", since(3));
+  c.tag(m.outage_epoch, 30, "outage_epoch", since(3).or_dropped());
   c.tag(m.topic_id, 31, "topic_id", since(3).or_dropped());
 }
 inline void fields(Codec& c, StopReplicaRequest::StopReplicaTopicState& m) {

@@ -169,7 +169,7 @@ void ClusterReader::brokers(Function<void(Brokers)> done) {
             return;
           }
           reading->brokers.found.push_back({BrokerView{id, std::move(parsed->endpoints), std::move(parsed->rack)}, BrokerEpoch(stat.czxid),
-                                            parsed->has_eligibility, parsed->has_metadata_digests});
+                                            parsed->has_eligibility, parsed->has_metadata_digests, parsed->has_generations});
           reading->brokers.found.back().view.has_heartbeats = parsed->has_heartbeats;
         },
         [reading, done = std::move(done)]() mutable { done(std::move(reading->brokers)); });

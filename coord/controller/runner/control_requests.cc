@@ -55,6 +55,10 @@ std::string update_metadata(const MetadataSend& send, int16_t version) {
       state.is_recovering = view.recovering;
       state.elr = view.eligibility.eligible;
       state.last_known_elr = view.eligibility.last_known;
+      state.last_known_end = view.eligibility.last_known_end;
+      state.min_isr = view.eligibility.min_isr;
+      state.outage_epoch = view.eligibility.outage_epoch;
+      state.is_restored = view.eligibility.is_restored;
       if (!view.logs.empty()) {
         auto& reported = logs.emplace_back();
         for (const ReportedLog& log : view.logs) reported.push_back({log.broker, log.last_epoch, log.end, static_cast<int8_t>(log.integrity)});
@@ -127,7 +131,11 @@ AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, Cont
       state.adding_replicas = partition.assignment.adding;
       state.removing_replicas = partition.assignment.removing;
       state.is_new = partition.is_new;
-      state.has_eligible = !partition.state.eligibility.empty();
+      const Eligibility& facts = partition.state.eligibility;
+      state.has_eligible = !facts.eligible.empty();
+      state.asks_for_committed_end = !facts.last_known.empty() && facts.last_known_end.value < 0;
+      state.outage_epoch = facts.outage_epoch;
+      state.is_restored = facts.is_restored;
       if (version >= kFirstOfRecoveryState) state.leader_recovery_state = partition.state.recovering ? 1 : 0;
       partitions[i].push_back(state);
     }
@@ -143,6 +151,7 @@ AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, Cont
     if (const LiveBroker* broker = picture.broker(id))
       if (const Endpoint* endpoint = broker->view.endpoint(listener)) leaders.push_back({id, endpoint->host, endpoint->port});
   message.live_leaders = leaders;
+  message.records_outages = true;
   return {send.to, send.to_epoch, ControlRequest{kLeaderAndIsrKey, version, encoded(message, version), nullptr}};
 }
 
@@ -166,6 +175,8 @@ AddressedRequest request(const StopReplicaSend& send, BrokerId controller, Contr
     // A replica may be removed without a new leader epoch. Older brokers obey that only if the request has no epoch.
     const bool omits_epoch = partition.remove && partition.leader_epoch.value >= 0 && !stops_at_same_epoch;
     partitions.back().push_back({partition.tp.partition, omits_epoch ? LeaderEpoch(-1) : partition.leader_epoch, partition.remove, partition.topic_id});
+    if (const PartitionPicture* known = picture.partition(partition.tp); !partition.topic_id.is_zero())
+      partitions.back().back().outage_epoch = std::max(LeaderEpoch(0), known && known->state ? known->state->eligibility.outage_epoch : LeaderEpoch());
   }
   std::vector<Message::StopReplicaTopicState> topics(names.size());
   for (size_t i = 0; i < names.size(); ++i) {
@@ -174,6 +185,13 @@ AddressedRequest request(const StopReplicaSend& send, BrokerId controller, Contr
   }
   message.topic_states = topics;
   return {send.to, send.to_epoch, ControlRequest{kStopReplicaKey, version, encoded(message, version), nullptr}};
+}
+
+ReplicaLog reported_log(const LeaderAndIsrResponse::LeaderAndIsrPartitionError& partition) {
+  ReplicaLog log{partition.newest_epoch, partition.last_epoch, partition.log_end, partition.high_watermark,
+                 static_cast<LogIntegrity>(partition.integrity), partition.min_insync_replicas, partition.log_start};
+  for (const auto& each : partition.epochs) log.epochs[each.start_offset] = each.epoch;
+  return log;
 }
 
 }  // namespace
@@ -199,9 +217,7 @@ ControlAnswer parse_control_answer(int16_t api_key, const InterBrokerVersions& v
     for (const auto& topic : message->topics)
       if (const std::string* name = picture.topic_name(topic.topic_id))
         for (const auto& partition : topic.partition_errors)
-          answer.partitions[{*name, partition.partition_index}] = {partition.error_code,
-                                                                   {partition.newest_epoch, partition.last_epoch, partition.log_end, partition.high_watermark,
-                                                                    static_cast<LogIntegrity>(partition.integrity), partition.min_insync_replicas},
+          answer.partitions[{*name, partition.partition_index}] = {partition.error_code, reported_log(partition),
                                                                    static_cast<SpaceLevel>(partition.space_level), static_cast<StoreAccess>(partition.store_access)};
   } else if (api_key == kStopReplicaKey) {
     auto message = decode<StopReplicaResponse>(body, versions.stop_replica, arena);

@@ -217,6 +217,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   bool electing_ = false;
   ControllerEpoch epoch_;
   int32_t epoch_version_ = -1;
+  ZnodeData controller_run_;  // as read before the latest attempt to win; nullopt if the znode is missing
+  std::optional<int32_t> generation_to_apply_;  // until the first event of the term is over
   bool must_check_successor_ = false;  // from an election until another controller is known to have another epoch
   std::shared_ptr<ClusterReader> reader_;
   std::unique_ptr<ControllerCore> core_;  // null until everything is read

@@ -155,6 +155,9 @@ void ControllerRunner::Shell::check_migration() {
 
 void ControllerRunner::Shell::read_epoch() {
   const std::string path(znodes::kControllerEpoch);
+  ports_.session.get(std::string(znodes::kControllerRun), Watch::no, in_term([](Shell& self, ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) {
+                       self.controller_run_ = outcome == ZkOutcome::no_node ? ZnodeData() : data.value_or("");
+                     }));
   ports_.session.get(path, Watch::no, in_term([path](Shell& self, ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
                        if (outcome == ZkOutcome::no_node) {
                          // Somebody else may create it first: read again in any case.
@@ -190,14 +193,18 @@ void ControllerRunner::Shell::seize(ControllerEpoch epoch, int32_t epoch_version
   std::vector<ZkOp> ops;
   ops.push_back(ZkOp::create(std::string(znodes::kController), znodes::encode(content), CreateMode::ephemeral));
   ops.push_back(ZkOp::set(std::string(znodes::kControllerEpoch), znodes::encode_controller_epoch(next), epoch_version));
+  const std::string run_path(znodes::kControllerRun), run = znodes::encode(znodes::extend_controller_run(controller_run_.value_or(""), next));
+  ops.push_back(controller_run_ ? ZkOp::set(run_path, run, kAnyVersion) : ZkOp::create(run_path, run));
   ports_.session.multi(std::move(ops), in_term([next, epoch_version](Shell& self, MultiResult result) {
                          switch (result.outcome) {
                            case ZkOutcome::ok: return self.elected(next, epoch_version + 1);
                            // Somebody was faster; or this broker was, and lost the answer (H30).
                            case ZkOutcome::node_exists:
                            case ZkOutcome::bad_version:
-                           case ZkOutcome::no_node:
                            case ZkOutcome::connection_loss: return self.recognise(next);
+                           case ZkOutcome::no_node:
+                             self.ports_.session.create("/cluster", std::nullopt, CreateMode::persistent, [](ZkOutcome, const std::string&) {});
+                             return self.recognise(next);
                            default: return self.give_up("/controller cannot be created", result.outcome);
                          }
                        }));

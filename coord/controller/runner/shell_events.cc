@@ -7,6 +7,7 @@
 #include "coord/audit/change_audit.h"
 #include "coord/controller/runner/control_requests.h"
 #include "coord/controller/runner/shell.h"
+#include "coord/recovery/generation.h"
 #include "coord/view/control_plane_fallback.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
@@ -91,6 +92,7 @@ void ControllerRunner::Shell::event_over() {
   counts_.reset();
   if (const auto since = std::exchange(brokers_since_, std::nullopt); since && brokers_dealt_with_) brokers_dealt_with_(ports_.loop.now() - *since);
   if (const MovedWorkBySuspect moved = moved_.take(); !moved.empty() && failover_.on_moved) failover_.on_moved(moved);
+  if (const auto generation = std::exchange(generation_to_apply_, std::nullopt)) mark_generation_applied(ports_.session, *generation);
   log_waiting_deletions();
   log_inquiries();
   end_inquiries_later();
@@ -288,7 +290,7 @@ void ControllerRunner::Shell::log_effects(const Effects& effects) {
     log_debug("Writing the state of partition {}: leader {}, leader epoch {}, in-sync replicas {}", write.tp, write.state.leader,
               write.state.leader_epoch, str(write.state.isr));
     if (core_->picture().is_deleting(write.tp.topic)) continue;
-    if (const auto inquiry = core_->inquiries().find(write.tp); inquiry != core_->inquiries().end() && inquiry->second.is_older) {
+    if (const auto inquiry = core_->inquiries().find(write.tp); inquiry != core_->inquiries().end() && inquiry->second.is_restored) {
       if (++older <= kPartitionsLoggedMax) log_election_by_logs(write, inquiry->second.logs);
     }
   }
@@ -333,13 +335,17 @@ void ControllerRunner::Shell::log_inquiries() {
   for (const auto& [tp, inquiry] : core_->inquiries()) {
     const PartitionPicture* partition = core_->picture().partition(tp);
     if (partition == nullptr || !partition->state) continue;
-    ++(inquiry.is_older ? older : failed);
+    ++(inquiry.is_restored ? older : failed);
     for (BrokerId id : partition->assignment.replicas)
       if (!inquiry.logs.contains(id)) awaited.insert(id);
   }
+  if (older > 0)
+    for (const BrokerId id : core_->awaited_brokers()) awaited.insert(id);
   const std::string brokers = str(Replicas(awaited.begin(), awaited.end()));
   std::string text;
-  if (older > 0)
+  if (older > 0 && awaited.empty())
+    text = fmt::format("{} partitions have no leader after ZooKeeper was restored, because no log is known to contain all others. Run quokka explain", older);
+  else if (older > 0)
     text = fmt::format(
         "{} partitions have no leader and wait for brokers {}: ZooKeeper's data is older than the logs, as after a backup was restored, and any "
         "replica may have records that the others lack. To go on without a broker, run kafka-leader-election.sh --election-type unclean",

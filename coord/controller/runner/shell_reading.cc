@@ -47,6 +47,7 @@ void ControllerRunner::Shell::set_up_feature() {
 void ControllerRunner::Shell::read_everything() {
   auto reading = std::make_shared<Reading>();
   reading->elected.controller_epoch = epoch_;
+  reading->elected.own_controllers_since = znodes::extend_controller_run(controller_run_.value_or(""), epoch_).first;
   // Requests for elections and deletions are read before the topics they name: what they name is then among the topics read.
   reader_->preferred_election(in_term([reading](Shell&, bool exists, std::vector<TopicPartition> partitions) {
     reading->preferred_exists = exists;
@@ -63,11 +64,18 @@ void ControllerRunner::Shell::read_everything() {
   reader_->children(std::string(znodes::kDeleteTopics),
                     in_term([reading](Shell&, std::vector<std::string> names) { reading->elected.deletions.insert(names.begin(), names.end()); }));
   // These reads run side by side, because two of them take more than one round trip.
-  auto read_on = [reading, pending = std::make_shared<int>(3)](Shell& self) {
+  auto read_on = [reading, pending = std::make_shared<int>(4)](Shell& self) {
     if (--*pending == 0) self.read_topics_and_states(reading);
   };
   reader_->data(std::string(znodes::kKnownBrokers), in_term([reading, read_on](Shell& self, ZnodeData data) {
                   reading->known_brokers = std::move(data);
+                  read_on(self);
+                }));
+  reader_->data(std::string(znodes::kGeneration), in_term([reading, read_on](Shell& self, const ZnodeData& data) {
+                  if (const auto generation = znodes::parse_generation(data.value_or("")))
+                    reading->elected.generation = *generation;
+                  else
+                    log_error("The controller assumes that ZooKeeper was not restored: {}", generation.error().message);
                   read_on(self);
                 }));
   reader_->removal_records(in_term([reading, read_on](Shell& self, RecordedRemovals removals) {
@@ -99,7 +107,8 @@ void ControllerRunner::Shell::read_states(std::shared_ptr<Reading> reading) {
     for (const auto& [index, assignment] : topic.partitions) {
       const TopicPartition tp{topic.name, index};
       auto state = remembered_state(topic.id, tp);
-      if (state && has_seen_replicas_start(*state, reading->elected.brokers))
+      // After a restore, a znode can have the remembered version and another content.
+      if (state && reading->elected.generation.is_confirmed && has_seen_replicas_start(*state, reading->elected.brokers))
         told.emplace(tp, *std::move(state));
       else
         unknown.push_back(tp);
@@ -158,7 +167,7 @@ void ControllerRunner::Shell::add_what_metadata_has(ControllerElected& elected, 
         continue;
       }
       auto told = remembered_state(id, tp);
-      if (!guard_on("H21 j") || !told ||
+      if (!guard_on("H21 j") || !told || !elected.generation.is_confirmed || read->second.eligibility.is_restored ||
           std::pair(told->leader_epoch, told->partition_epoch) <= std::pair(read->second.leader_epoch, read->second.partition_epoch))
         continue;
       told->partition_epoch = read->second.partition_epoch;
@@ -209,6 +218,8 @@ void ControllerRunner::Shell::begin_core(std::shared_ptr<Reading> reading) {
   deltas_.emplace(ports_.view.get());
   log_info("The controller of epoch {} has read {} brokers, {} topics and the states of {} partitions", epoch_, reading->elected.brokers.size(),
            reading->elected.topics.size(), reading->elected.states.size());
+  const znodes::Generation& generation = reading->elected.generation;
+  generation_to_apply_ = generation.is_applied ? std::nullopt : std::optional(generation.number);
   reading->elected.maintenance = maintenance_;
   reading->elected.retired = retired_;
   reading->elected.suspicions = suspicions_;

@@ -40,6 +40,8 @@ class CoreHarness {
   std::set<BrokerId> retired;
   RecordedRemovals removals;
   std::set<std::string> unclean_topics;
+  znodes::Generation generation;
+  ControllerEpoch own_controllers_since;
   std::set<BrokerId> with_eligibility;  // the other brokers are Apache Kafka or earlier releases
   // Brokers answer where the logs of partitions without leader end, as these say; -1 if they do not.
   bool answers_where_logs_end = true;
@@ -66,7 +68,7 @@ class CoreHarness {
   }
   std::vector<LiveBroker> live_brokers() const {
     std::vector<LiveBroker> found;
-    for (const auto& [id, epoch] : registered) found.push_back({live(id, epoch).view, epoch, with_eligibility.contains(id)});
+    for (const auto& [id, epoch] : registered) found.push_back({live(id, epoch).view, epoch, with_eligibility.contains(id), false, with_eligibility.contains(id)});
     return found;
   }
   std::set<std::string> topic_names() const {
@@ -89,6 +91,8 @@ class CoreHarness {
     elected.reassignments = reassignments;
     elected.retired = retired;
     elected.removals = removals;
+    elected.generation = generation;
+    elected.own_controllers_since = own_controllers_since;
     elected.now = now;
     handle(elected);
   }

@@ -60,7 +60,7 @@ Status read_logs_in(const std::filesystem::path& directory, LocalLogs& logs) {
     if (!partition || !is_valid_topic_name(topic) || !at->is_directory(ignored)) continue;
     const Result<TopicId> id = read_topic_id(at->path());
     if (!id) return id.error();
-    logs.topics[{topic, *id}].insert(PartitionIndex(*partition));
+    logs.topics[{topic, *id}].partitions.insert(PartitionIndex(*partition));
   }
   if (failure)
     return invalid_config("Cannot list " + directory.string() + ": " + failure.message());

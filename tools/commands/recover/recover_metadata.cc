@@ -1,5 +1,6 @@
 // quokka recover-metadata: writes what a stopped broker's logs prove to a ZooKeeper that lacks it.
 #include <iostream>
+#include <random>
 
 #include "coord/remote/layout.h"
 #include "coord/remote/stored_documents.h"
@@ -8,7 +9,7 @@
 #include "tools/cli/client_providers.h"
 #include "tools/cli/tool_properties.h"
 #include "tools/cli/zookeeper_session.h"
-#include "tools/commands/recover/metadata_recovery.h"
+#include "tools/commands/recover/local_logs.h"
 #include "tools/commands/remote/remote_options.h"
 #include "tools/commands/tools.h"
 
@@ -19,8 +20,8 @@ namespace {
 ToolUsage usage() {
   return {"recover-metadata",
           "Adds the cluster id, the topics and the replicas that a broker's log directories have "
-          "to a ZooKeeper that was restored from a backup or has lost its data. Stop all brokers, "
-          "and run it on each of them in turn.",
+          "to a ZooKeeper that has lost its data. Stop all brokers, and run it on one of them. The "
+          "others add their logs when they start, as all brokers do after a restore from a backup.",
           {{"config", Argument::TEXT, "REQUIRED: The broker's server.properties."},
            {"execute", Argument::NONE, "Makes the changes. Without it, they are only printed."}}};
 }
@@ -47,19 +48,19 @@ Result<Properties> needed_configs(const Options& options) {
   return configs;
 }
 
+using FindTiered = decltype(MetadataRecovery::Settings::find_tiered);
+
 // A store that cannot be read is an error, because a tiered topic would come back as an untiered
 // one.
-Result<MetadataRecovery::FindTiered> tiered_topics(const Options& options, bool has_store) {
+Result<FindTiered> tiered_topics(const Options& options, bool has_store) {
   using Found = Result<std::optional<RemoteTopic>>;
-  if (!has_store)
-    return MetadataRecovery::FindTiered(
-        [](const LocalLogs::Topic&) { return Found(std::optional<RemoteTopic>()); });
+  if (!has_store) return FindTiered();
   const Result<StoreConfigs> configs = store_configs(options, "config");
   if (!configs) return configs.error();
   auto opened = open_object_store(*configs);
   if (!opened) return opened.error();
   const std::shared_ptr<ObjectStore> store = *std::move(opened);
-  return MetadataRecovery::FindTiered([store](const LocalLogs::Topic& topic) -> Found {
+  return FindTiered([store](const LocalLogs::Topic& topic) -> Found {
     const auto marker = store->get(remote_layout::kMarkerKey, kRemoteDocumentBytesMax);
     if (!marker) return marker.error();
     if (!*marker)
@@ -77,10 +78,25 @@ Result<MetadataRecovery::FindTiered> tiered_topics(const Options& options, bool 
   });
 }
 
-Status check_brokers_stopped(BlockingZnodes& zookeeper) {
-  const auto registrations = zookeeper.read(std::string(znodes::kBrokerIds));
-  if (!registrations) return registrations.error();
-  if (registrations->stat.children == 0) return {};
+// The result is shared, because the callback may still run after the wait has failed.
+template <class Outcome, class Start>
+Outcome await(ToolSession& session, Start start) {
+  const auto outcome = std::make_shared<std::optional<Outcome>>();
+  start([outcome](Outcome ended) { *outcome = std::move(ended); });
+  // Many topics take longer than one wait.
+  while (!outcome->has_value()) {
+    const Status waited = session.wait([&] { return outcome->has_value(); });
+    if (!waited && !session.session().is_connected()) return waited.error();
+  }
+  return **outcome;
+}
+
+Status check_brokers_stopped(ToolSession& session) {
+  const auto read = await<Result<StoredZnodes>>(session, [&](auto done) {
+    read_znodes(session.session(), {std::string(znodes::kBrokerIds)}, std::move(done));
+  });
+  if (!read) return read.error();
+  if (read->front().stat.children == 0) return {};
   return invalid_request(
       "Brokers are registered in ZooKeeper. Stop all of them, and try again after "
       "zookeeper.session.timeout.ms, when the sessions in the backup have expired too.");
@@ -102,12 +118,18 @@ Status recover(const Options& options) {
     return created;
   const Result<std::unique_ptr<ToolSession>> session = ToolSession::open(ensemble, *configs);
   if (!session) return session.error();
-  BlockingZnodes zookeeper((*session)->session(),
-                           std::bind_front(&ToolSession::wait, session->get()));
-  if (Status stopped = executes ? check_brokers_stopped(zookeeper) : Status(); !stopped)
+  if (Status stopped = executes ? check_brokers_stopped(**session) : Status(); !stopped)
     return stopped;
-  MetadataRecovery recovery(zookeeper, *find_tiered, executes, std::cout);
-  if (Status recovered = recovery.run(*logs, WaitingLoop().wall_now()); !recovered)
+  std::random_device random;
+  MetadataRecovery recovery(
+      (*session)->session(), *logs,
+      {.random = std::uniform_int_distribution<uint64_t>()(random),
+       .executes = executes,
+       .find_tiered = *find_tiered,
+       .report = [](const std::string& change) { std::cout << change << "\n"; }});
+  if (Status recovered =
+          await<Status>(**session, [&](auto done) { recovery.run(std::move(done)); });
+      !recovered)
     return recovered;
   if (executes)
     std::cout << "ZooKeeper now lists every log of broker " << logs->broker.value << ".\n";

@@ -1,10 +1,11 @@
-#include "tools/commands/recover/metadata_recovery.h"
+#include "coord/recovery/metadata_recovery.h"
 
 #include <gtest/gtest.h>
 
-#include <sstream>
-
+#include "coord/recovery/generation.h"
 #include "coord/session/testing/fake_zookeeper.h"
+#include "coord/znodes/broker.h"
+#include "coord/znodes/config.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/testing/manual_loop.h"
@@ -19,10 +20,32 @@ class MetadataRecoveryTest : public testing::Test {
  protected:
   Status recover(int32_t broker, TopicId id = kOrdersId, bool executes = true,
                  const std::string& cluster = "c1") {
-    const LocalLogs logs{cluster, BrokerId(broker), {{{"orders", id}, {kFirst}}}};
-    return MetadataRecovery(
-               znodes_, [this](const LocalLogs::Topic&) { return tiered_; }, executes, out_)
-        .run(logs, WallTime{1'700'000'000'000});
+    return run({cluster, BrokerId(broker), {{{"orders", id}, {{kFirst}}}}},
+               {.executes = executes, .find_tiered = [this](const auto&) { return tiered_; }});
+  }
+  // A broker that has known the brokers 1 and 2 finds that it is ahead of ZooKeeper.
+  Status start(int32_t broker, TopicId id = kOrdersId, const LocalLogs::Logs& logs = {{kFirst}}) {
+    return run({"c1", BrokerId(broker), {{{"orders", id}, logs}}},
+               {.stamp = stamp_, .common_zxid = common_zxid_});
+  }
+  Status run(const LocalLogs& logs, const MetadataRecovery::Settings& settings) {
+    MetadataRecovery recovery(session_, logs, settings);
+    return await([&](auto done) { recovery.run(done); });
+  }
+  template <class Start>
+  Status await(Start start) {
+    Status result = invalid_request("no response");
+    start([&](const Status& status) { result = status; });
+    loop_.run_ready();
+    return result;
+  }
+  znodes::Generation generation() const {
+    return *znodes::parse_generation(*zookeeper_.data(std::string(znodes::kGeneration)));
+  }
+  void restore_backup() {
+    zookeeper_.put("/cluster/id", znodes::encode_cluster_id("c1"));
+    zookeeper_.put("/controller_epoch", "3");
+    zookeeper_.put("/controller", "{}");
   }
   znodes::Topic topic() const {
     return *znodes::parse_topic("orders", *zookeeper_.data(znodes::topic_path("orders")));
@@ -37,12 +60,9 @@ class MetadataRecoveryTest : public testing::Test {
   ManualLoop loop_;
   FakeZookeeper zookeeper_{loop_};
   FakeSession session_{zookeeper_, loop_};
-  BlockingZnodes znodes_{session_, [this](const std::function<bool()>& is_done) {
-                           loop_.run_ready();
-                           return is_done() ? Status() : invalid_request("no response");
-                         }};
+  MetadataStamp stamp_{9, 0, ControllerEpoch(7), int64_t{1} << 50, {BrokerId(1), BrokerId(2)}};
+  int64_t common_zxid_ = -1;
   Result<std::optional<RemoteTopic>> tiered_ = std::optional<RemoteTopic>();
-  std::ostringstream out_;
   const std::string state_path_ = znodes::partition_state_path("orders", kFirst);
   const std::vector<BrokerId> both_{BrokerId(1), BrokerId(2)};
 };
@@ -53,10 +73,12 @@ TEST_F(MetadataRecoveryTest, EachBrokerAddsItselfOnceAndNobodyLeads) {
   for (const int32_t broker : {1, 2, 1}) ASSERT_TRUE(recover(broker));
   EXPECT_EQ(topic().id, kOrdersId);
   EXPECT_EQ(topic().partitions.at(kFirst), both_);
-  EXPECT_EQ(state().isr, both_);
+  EXPECT_TRUE(state().eligibility.is_restored);
+  EXPECT_EQ(generation().awaited(), both_);
+  EXPECT_FALSE(zookeeper_.has("/controller_epoch"));
   EXPECT_EQ(state().leader, BrokerId(-1));
   EXPECT_EQ(configs().at("retention.ms"), "-1");
-  EXPECT_GT(znodes::parse_producer_id_block(*zookeeper_.data(std::string(znodes::kProducerIdBlock)))
+  EXPECT_GE(znodes::parse_producer_id_block(*zookeeper_.data(std::string(znodes::kProducerIdBlock)))
                 ->last,
             int64_t{1} << 32);
 }
@@ -73,18 +95,61 @@ TEST_F(MetadataRecoveryTest, AReplicaThatMovedSinceTheBackupIsAddedButNotAsInSyn
   EXPECT_EQ(configs().at("retention.ms"), "5");
 }
 
-TEST_F(MetadataRecoveryTest, TheControllerEpochOfABackupIsRaisedAndNeverLowered) {
-  const std::string path(znodes::kControllerEpoch);
+TEST_F(MetadataRecoveryTest, TheFirstBrokerBeginsAGenerationThatAwaitsItsPeers) {
+  EXPECT_FALSE(start(1)) << "an empty ZooKeeper may be the wrong one";
+  EXPECT_TRUE(zookeeper_.writes().empty());
+  restore_backup();
+  ASSERT_TRUE(start(1));
+  EXPECT_EQ(generation().awaited(), std::vector{BrokerId(2)});
+  EXPECT_EQ(zookeeper_.data("/controller_epoch"), "7");
+  EXPECT_FALSE(zookeeper_.has("/controller"));
+  EXPECT_GT(znodes::parse_producer_id_block(*zookeeper_.data("/latest_producer_id_block"))->last,
+            stamp_.producer_id_max);
+  EXPECT_FALSE(await([&](auto done) { check_all_topics_known(session_, done); }));
+
+  mark_generation_applied(session_, 1);
+  loop_.run_ready();
+  session_.lose_writes(3, true);
+  ASSERT_TRUE(start(2));
+  EXPECT_EQ(generation().number, 1);
+  EXPECT_TRUE(await([&](auto done) { check_all_topics_known(session_, done); }));
+}
+
+TEST_F(MetadataRecoveryTest, AnUnknownBrokerOrAnotherRestoreBeginsTheNextGeneration) {
+  restore_backup();
+  ASSERT_TRUE(start(1));
+  mark_generation_applied(session_, 1);
+  ASSERT_TRUE(await([&](auto done) { confirm_restore(session_, 1, done); }));
+  ASSERT_TRUE(start(3));
+  EXPECT_EQ(generation().number, 2);
+  EXPECT_FALSE(generation().is_applied);
+  stamp_.generation = 2;
+  ASSERT_TRUE(start(2));
+  EXPECT_EQ(generation().number, 3);
+  EXPECT_FALSE(await([&](auto done) { confirm_restore(session_, 2, done); }));
+  EXPECT_FALSE(generation().is_confirmed);
+}
+
+TEST_F(MetadataRecoveryTest, ATopicReplacesThatOfTheBackupOnlyIfItIsKnownToBeNewer) {
   ASSERT_TRUE(recover(1));
-  EXPECT_FALSE(zookeeper_.has(path));
-  zookeeper_.put(path, "3");
-  ASSERT_TRUE(recover(1, kOrdersId, false));
-  EXPECT_EQ(zookeeper_.data(path), "3");
-  ASSERT_TRUE(recover(1));
-  EXPECT_EQ(zookeeper_.data(path), "30540800");
-  zookeeper_.put(path, "40000000");
-  ASSERT_TRUE(recover(1));
-  EXPECT_EQ(zookeeper_.data(path), "40000000");
+  const int64_t created = zookeeper_.stat(znodes::topic_path("orders")).czxid;
+  const TopicId other{8, 8};
+  EXPECT_EQ(start(2, other, {{kFirst}, created + 9}).code(), ErrorCode::INCONSISTENT_TOPIC_ID);
+  common_zxid_ = created + 1;
+  ASSERT_TRUE(start(2, other, {{kFirst}, created - 1}));
+  EXPECT_EQ(topic().id, kOrdersId);
+  ASSERT_TRUE(start(2, other, {{kFirst}, created + 9}));
+  EXPECT_EQ(topic().id, other);
+  EXPECT_EQ(topic().partitions.at(kFirst), std::vector{BrokerId(2)});
+}
+
+TEST_F(MetadataRecoveryTest, ALargeTopicTakesSeveralTransactions) {
+  restore_backup();
+  LocalLogs::Logs logs;
+  for (int32_t index = 0; index < 1200; ++index) logs.partitions.emplace(index);
+  ASSERT_TRUE(start(1, kOrdersId, logs));
+  EXPECT_EQ(topic().partitions.size(), 1200u);
+  EXPECT_EQ(zookeeper_.children(znodes::topic_partitions_path("orders")).size(), 1200u);
 }
 
 TEST_F(MetadataRecoveryTest, ATieredTopicStaysTieredOrIsNotCreated) {
@@ -128,10 +193,10 @@ TEST_F(MetadataRecoveryTest, ARecallDoesNotContinue) {
   EXPECT_FALSE(configs().contains("quokka.remote.recall"));
 }
 
-TEST_F(MetadataRecoveryTest, ATopicIsNotCreatedUnderAnOldRequestToDeleteIt) {
+TEST_F(MetadataRecoveryTest, AnOldRequestDoesNotDeleteARecoveredTopic) {
   zookeeper_.put(znodes::delete_topic_path("orders"), "");
-  EXPECT_FALSE(recover(1));
-  EXPECT_FALSE(zookeeper_.has(znodes::topic_path("orders")));
+  ASSERT_TRUE(recover(1));
+  EXPECT_FALSE(zookeeper_.has(znodes::delete_topic_path("orders")));
 }
 
 TEST_F(MetadataRecoveryTest, LogsOfAnotherTopicOrClusterAreNotAdded) {

@@ -1,0 +1,281 @@
+#include "broker/recovery/recovery_subsystem.h"
+
+#include "broker/control/control_requests.h"
+#include "broker/log/log_directories.h"
+#include "broker/recovery/pending_deletions.h"
+#include "broker/recovery/stored_logs.h"
+#include "broker/replica/replica_table.h"
+#include "coord/session/ensure_path.h"
+#include "coord/znodes/controller.h"
+#include "coord/znodes/paths.h"
+#include "protocol/base/log.h"
+#include "protocol/base/text_parts.h"
+
+namespace quokka {
+namespace {
+
+// The pause grows with the cluster, so that all brokers together stamp at most 100 times a second.
+constexpr Duration kStampPauseMin = Duration::millis(100),
+                   kStampPausePerBroker = Duration::millis(10);
+constexpr Duration kRecoveryRetry = Duration::seconds(1), kLastStampTimeout = Duration::seconds(1);
+
+class PostingWaiter final : public FetchWaiter {
+ public:
+  PostingWaiter(Loop& loop, std::function<void()> task) : loop_(loop), task_(std::move(task)) {}
+  void wake() override { loop_.post(task_); }
+
+ private:
+  Loop& loop_;
+  const std::function<void()> task_;
+};
+
+}  // namespace
+
+RecoverySubsystem::RecoverySubsystem(NodeContext& context)
+    : context_(context), hold_(context.services().get<LogDirectories>().deletion_hold()) {
+  context.metrics().gauge("kafka_server_KafkaServer", "UnconfirmedRestore", {},
+                          [this] { return hold_.awaits_confirmation() ? 1.0 : 0.0; });
+}
+
+RecoverySubsystem::~RecoverySubsystem() {
+  if (session_ != nullptr) session_->remove_listener(*this);
+}
+
+// No broker can notice a restore while only those run that were down since the backup. Each of
+// them has to start first, so a start moves the cluster away from the ids that may have been lost.
+void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone done) {
+  stamp_ = on_disk;
+  session_ = &context_.services().get<ZookeeperSession>();
+  auto check = scope_.bind([this, done = std::move(done)](const Status& status) mutable {
+    if (!status) return done(status);
+    started_ = std::move(done);
+    session_->add_listener(*this);
+    begin_round();
+  });
+  if (stamp_.peers.size() == stamp_.peers.count(context_.self())) return check(Status());
+  skip_lost_producer_ids(*session_, stamp_.producer_id_max, context_.ports().random.next(),
+                         std::move(check));
+}
+
+void RecoverySubsystem::start() {
+  waiter_ = std::make_shared<PostingWaiter>(context_.loop(),
+                                            scope_.bind([this] { watch_control_requests(); }));
+  watch_control_requests();
+}
+
+void RecoverySubsystem::watch_control_requests() {
+  ControlNews& news = context_.services().get<ReplicaTable>().control_news();
+  while (!news.park(waiter_, news.revision())) {
+  }
+  on_change();
+}
+
+void RecoverySubsystem::tick() {
+  if (context_.view().get()->revision() != stamped_view_) on_change();
+}
+
+void RecoverySubsystem::on_change() {
+  has_changes_ = true;
+  if (!is_round_active_ && session_ != nullptr) begin_round();
+}
+
+// The other listeners act only when their reads have completed, so the hold precedes them.
+void RecoverySubsystem::on_session(SessionEvent event) {
+  if (event != SessionEvent::established && event != SessionEvent::reconnected) return;
+  if (!hold_.is_active()) hold_.set(DeletionHold::State::checking);
+  is_watching_ = false;
+  begin_round();
+}
+
+void RecoverySubsystem::on_watch(WatchEvent, const std::string& path) {
+  if (path != znodes::kGeneration && path != znodes::kProducerIdBlock) return;
+  is_watching_ = false;
+  on_change();
+}
+
+std::string RecoverySubsystem::stamp_path() const {
+  return znodes::child_path(znodes::kStamps, std::to_string(context_.self().value));
+}
+
+void RecoverySubsystem::begin_round() {
+  round_.restart();
+  recovery_.reset();
+  is_round_active_ = true;
+  has_changes_ = false;
+  if (is_watching_) return read(false);
+  // A write passes through the ensemble's leader even if it fails, so a lagging server cannot look
+  // like a restored one to the reads that follow.
+  session_->create(std::string(znodes::kStamps), std::nullopt, CreateMode::persistent,
+                   [](ZkOutcome, const std::string&) {});
+  is_watching_ = true;
+  const auto left = std::make_shared<int>(2);
+  for (const std::string_view path : {znodes::kGeneration, znodes::kProducerIdBlock})
+    session_->exists(std::string(path), Watch::yes,
+                     round_.bind([this, left](ZkOutcome, const ZnodeStat&) {
+                       if (--*left == 0) read(false);
+                     }));
+}
+
+void RecoverySubsystem::read(bool has_recovered) {
+  read_znodes(
+      *session_,
+      {stamp_path(), std::string(znodes::kGeneration), std::string(znodes::kProducerIdBlock)},
+      round_.bind([this, has_recovered](const Result<StoredZnodes>& now) {
+        now ? compare(*now, has_recovered) : end_round(now.error());
+      }));
+}
+
+void RecoverySubsystem::compare(const StoredZnodes& now, bool has_recovered) {
+  const Result<znodes::Generation> generation = znodes::parse_generation(now[1].data.value_or(""));
+  if (!generation) return end_round(generation.error());
+  generation_ = *generation;
+  const int64_t count = number_in<int64_t>(now[0].data.value_or("")).value_or(0);
+  const bool is_ahead = !has_recovered && count < stamp_.count;
+  const bool is_held = is_ahead || !generation_.is_confirmed;
+  if (is_held && !hold_.awaits_confirmation())
+    log_error(
+        "ZooKeeper was restored from a backup, or has lost data. Nothing is deleted until you "
+        "have checked the configs and run `quokka confirm-restore`");
+  if (!is_held && hold_.awaits_confirmation())
+    log_info("The restore of ZooKeeper is confirmed, so deletions resume");
+  hold_.set(is_held ? DeletionHold::State::unconfirmed : DeletionHold::State::released);
+  if (is_ahead || generation_.awaits(context_.self())) return recover(is_ahead, now[0].stat.mzxid);
+
+  stamp_.count = std::max(stamp_.count, std::min(count, INT64_MAX / 2));
+  if (const auto block = znodes::parse_producer_id_block(now[2].data.value_or("")))
+    stamp_.producer_id_max = block->last;
+  raise_stamp(now[0]);
+}
+
+void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
+  auto run = [this, is_ahead, common_zxid](Result<LocalLogs> logs) {
+    if (!logs) return end_round(logs.error());
+    logs->cluster_id = context_.services().get<const BrokerIdentity>().cluster_id;
+    logs->broker = context_.self();
+    MetadataRecovery::Settings settings{stamp_, is_ahead, common_zxid,
+                                        context_.ports().random.next()};
+    settings.report = [](const std::string& change) {
+      log_info("Recovering the metadata: {}", change);
+    };
+    // A leader with a newer epoch than ZooKeeper's rejects the leaderless role, and must not extend
+    // its log while the controller compares it. The next controller confirms the valid roles.
+    settings.on_joined = [&services = context_.services()] {
+      if (ReplicaTable* replicas = services.find<ReplicaTable>())
+        services.get<ControlRequests>().run([replicas] { replicas->suspend_leaders(); });
+    };
+    recovery_ =
+        std::make_unique<MetadataRecovery>(*session_, *std::move(logs), std::move(settings));
+    recovery_->run([this](const Status& status) { status ? read(true) : end_round(status); });
+  };
+  round_.on_pool(
+      context_.pool(),
+      [&disk = context_.ports().disk,
+       directories = context_.services().get<LogDirectories>().directories()] {
+        return list_stored_logs(disk, directories);
+      },
+      std::move(run));
+}
+
+// The disk is written second, so that a crash cannot leave it ahead of ZooKeeper. The next round
+// does not wait for the disk, which may hang.
+void RecoverySubsystem::raise_stamp(const StoredZnode& stored) {
+  const ClusterViewPtr view = context_.view().get();
+  stamped_view_ = view->revision();
+  stamp_.controller_epoch = std::max(stamp_.controller_epoch, view->controller_epoch());
+  // The first metadata from a controller has only the brokers.
+  if (view->partition_count() > 0 && generation_.is_confirmed) stamp_.peers.clear();
+  for (const auto& [id, replicas] : view->replica_counts()) stamp_.peers.insert(id);
+  auto store = [this](const MultiResult& result) {
+    if (result.outcome != ZkOutcome::ok)
+      return end_round(zookeeper_error("write", stamp_path(), result.outcome));
+    ++stamp_.count;
+    stamp_.generation = std::max(stamp_.generation, generation_.number);
+    context_.services().get<LogDirectories>().store_stamp(
+        stamp_, scope_.bind([this, count = stamp_.count](const Status& status) {
+          if (!status) stamped_view_ = UINT64_MAX;  // The next tick tries again.
+          if (stopped_ && count == stamp_.count) std::exchange(stopped_, nullptr)({});
+        }));
+    end_round({});
+  };
+  session_->multi({stored.put(std::to_string(stamp_.count + 1))}, round_.bind(std::move(store)));
+}
+
+void RecoverySubsystem::end_round(const Status& status) {
+  const bool is_connected = session_->is_connected();
+  last_round_ = is_connected ? status : Status();
+  if (!status) {
+    has_changes_ = true;
+    is_watching_ = false;
+  }
+  const auto brokers = std::ssize(context_.view().get()->brokers());
+  const Duration pause = std::max(kStampPauseMin, Duration{kStampPausePerBroker.us * brokers});
+  round_.call_after(status ? pause : kRecoveryRetry, [this] {
+    is_round_active_ = false;
+    if (has_changes_) begin_round();
+  });
+  if (!status && !is_connected) return;
+  if (started_) return std::exchange(started_, nullptr)(status);
+  if (status.code() == ErrorCode::INCONSISTENT_CLUSTER_ID ||
+      status.code() == ErrorCode::INCONSISTENT_TOPIC_ID)
+    return context_.fail(status.error().message);
+  if (!status)
+    log_error_every(Duration::seconds(30),
+                    "Cannot compare the logs with ZooKeeper, and trying again: {}",
+                    status.error().message);
+}
+
+// The last stamp covers the changes of the controlled shutdown.
+void RecoverySubsystem::stop(Task done) {
+  StepDone close = [this, done = std::move(done)](const Status&) mutable {
+    scope_.close();
+    round_.close();
+    recovery_.reset();
+    if (session_ != nullptr) std::exchange(session_, nullptr)->remove_listener(*this);
+    done();
+  };
+  if (!waiter_ || !session_->is_connected()) return close({});
+  stopped_ = context_.with_timeout(kLastStampTimeout, {}, std::move(close));
+  begin_round();
+}
+
+Problems RecoverySubsystem::restore_problems() const {
+  const std::string subject = "metadata generation " + std::to_string(generation_.number);
+  Problems found{
+      {"restore-unconfirmed", Severity::warning, subject, std::nullopt,
+       "ZooKeeper was restored from a backup, or has lost data. Its configs may be outdated, so "
+       "retention and compaction are paused, and no replicas, offsets or share state are deleted.",
+       "Repeat the changes of configs, ACLs, quotas and credentials that the backup lacks. Then "
+       "run "
+       "`quokka confirm-restore --bootstrap-server BROKERS`, which shows what would be deleted."}};
+  if (const std::vector<BrokerId> awaited = generation_.awaited(); !awaited.empty())
+    found.push_back(
+        {"restore-awaits-brokers", Severity::error, subject, std::nullopt,
+         "Since ZooKeeper was restored, the logs of " + brokers_text(awaited) +
+             " have not been reported. They may have topics and records that no other broker has.",
+         "Start " + brokers_text(awaited) +
+             ". To go on without a broker that is lost, run kafka-leader-election.sh "
+             "--bootstrap-server BROKERS --election-type unclean --all-topic-partitions."});
+  return found;
+}
+
+void RecoverySubsystem::find_problems(const Question& question, Function<void(Problems)> done) {
+  if (question.group || question.client || !hold_.is_active()) return done({});
+  if (!last_round_)
+    return done(
+        {{"restore-awaits-brokers", Severity::error,
+          "broker " + std::to_string(context_.self().value), std::nullopt,
+          "The broker cannot compare its logs with ZooKeeper, and deletes nothing meanwhile: " +
+              last_round_.error().message,
+          "Correct the cause. The broker tries again every second."}});
+  if (!hold_.awaits_confirmation()) return done({});
+  if (question.topic) return done(restore_problems());
+  context_.pool().run(
+      [&context = context_, found = restore_problems(), done = std::move(done)]() mutable {
+        for (Problem& each : pending_log_deletions(context.services().get<LogDirectories>(),
+                                                   context.self(), context.loop().wall_now()))
+          found.push_back(std::move(each));
+        done(std::move(found));
+      });
+}
+
+}  // namespace quokka

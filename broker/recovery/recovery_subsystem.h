@@ -1,0 +1,70 @@
+// The subsystem that notices a restored ZooKeeper, and recovers from it.
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "broker/subsystem/node_context.h"
+#include "coord/recovery/metadata_recovery.h"
+
+namespace quokka {
+
+class DeletionHold;
+class FetchWaiter;
+
+// Raises the broker's MetadataStamp after each change of the metadata, and compares it with
+// ZooKeeper at the start and after each reconnection. If ZooKeeper is behind, or the cluster awaits
+// this broker, it runs a MetadataRecovery. It also sets the DeletionHold. The node owns it and
+// calls it on the coordination loop.
+class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
+ public:
+  explicit RecoverySubsystem(NodeContext& context);
+  ~RecoverySubsystem() override;
+
+  // A step of the start. It precedes the reading of configs, because a recovery adds some.
+  void check_at_start(const MetadataStamp& on_disk, StepDone done);
+
+  void start() override;
+  void tick() override;
+  void on_entity_config(const znodes::ConfigEntity&, const znodes::ConfigMap&) override {
+    on_change();
+  }
+  void find_problems(const Question& question, Function<void(Problems)> done) override;
+  void stop(Task done) override;
+
+ private:
+  void on_session(SessionEvent event) override;
+  void on_watch(WatchEvent event, const std::string& path) override;
+  void watch_control_requests();
+  void on_change();
+
+  // The steps of one round. A session event abandons the round, and begins a new one.
+  void begin_round();
+  void compare(const StoredZnodes& now, bool has_recovered);
+  void read(bool has_recovered);
+  void recover(bool is_ahead, int64_t common_zxid);
+  void raise_stamp(const StoredZnode& stored);
+  void end_round(const Status& status);
+
+  std::string stamp_path() const;
+  Problems restore_problems() const;
+
+  NodeContext& context_;
+  DeletionHold& hold_;
+  ZookeeperSession* session_ = nullptr;
+  MetadataStamp stamp_;
+  znodes::Generation generation_;
+  Status last_round_;
+  bool is_round_active_ = false;  // also during the pause after it
+  bool has_changes_ = false;      // since the latest round began
+  bool is_watching_ = false;
+  uint64_t stamped_view_ = 0;
+  StepDone started_;
+  StepDone stopped_;
+  std::shared_ptr<FetchWaiter> waiter_;
+  std::unique_ptr<MetadataRecovery> recovery_;
+  Scope scope_{context_.loop()};
+  Scope round_{context_.loop()};
+};
+
+}  // namespace quokka

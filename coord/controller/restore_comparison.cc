@@ -1,0 +1,62 @@
+#include "coord/controller/restore_comparison.h"
+
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+
+namespace quokka {
+namespace {
+
+// Two logs that have a record with the same offset and leader epoch are equal up to that record.
+bool is_prefix(const ReplicaLog& part, const ReplicaLog& whole) {
+  if (whole.epochs.empty() || part.last_epoch.value < 0) return !ends_before(whole, part);
+  if (part.end > whole.end) return false;
+  const auto later = whole.epochs.lower_bound(part.end);
+  if (later == whole.epochs.begin()) return part.last_epoch <= later->second;
+  return part.last_epoch == std::prev(later)->second;
+}
+
+}  // namespace
+
+RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& logs)
+    : logs_(logs) {
+  for (const BrokerId id : online) {
+    if (!logs.contains(id)) continue;
+    responders_.push_back(id);
+    if (logs.at(id).end.value >= 0) measured_.push_back(id);
+  }
+  for (const BrokerId id : measured_)
+    if (std::ranges::all_of(measured_, [&](BrokerId other) {
+          return other == id || is_prefix(logs.at(other), logs.at(id));
+        }))
+      complete_.push_back(id);
+}
+
+bool RestoreComparison::is_conclusive() const {
+  return measured_.empty() || (measured_ == responders_ && !complete_.empty());
+}
+
+std::optional<LeaderAndIsr> RestoreComparison::elect(const LeaderAndIsr& state) const {
+  if (measured_.empty()) return elect_offline(state, responders_, responders_, true);
+  const auto committed = [&](BrokerId id) {
+    const ReplicaLog& log = logs_.at(id);
+    return std::tuple(log.high_watermark, log.last_epoch, log.end);
+  };
+  // A stale replica may have applied the retention of the backup.
+  const auto start = [&](BrokerId id) { return logs_.at(id).start; };
+  LeaderAndIsr next = state;
+  next.leader = complete_.empty() ? *std::ranges::max_element(measured_, {}, committed)
+                                  : *std::ranges::min_element(complete_, {}, start);
+  const ReplicaLog& best = logs_.at(next.leader);
+  next.isr = measured_;
+  std::erase_if(next.isr, [&](BrokerId id) {
+    return logs_.at(id).last_epoch != best.last_epoch || logs_.at(id).end != best.end;
+  });
+  for (const auto& [id, log] : logs_)
+    next.leader_epoch = std::max(next.leader_epoch, log.newest_epoch);
+  next.leader_epoch = next.leader_epoch.next();
+  next.recovering = false;
+  return next;
+}
+
+}  // namespace quokka

@@ -1,0 +1,31 @@
+// Chooses the leader of a partition whose stored state is older than its logs. PURE.
+#pragma once
+
+#include <optional>
+
+#include "coord/controller/election.h"
+
+namespace quokka {
+
+// The ISR of such a state proves nothing, and neither does a higher leader epoch: a stale replica
+// may have been elected before any broker could notice the restore. Only a log that contains all
+// others is a safe choice. LogInquiries creates a comparison for each decision.
+class RestoreComparison {
+ public:
+  // The comparison borrows `logs`. `online` lists the live replicas in the order of the assignment.
+  RestoreComparison(const Replicas& online, const ReplicaLogs& logs);
+
+  // False if the logs have diverged, or if one of them is Kafka's and cannot be compared.
+  bool is_conclusive() const;
+  // If the logs have diverged, that with the highest high watermark leads. If no replica reports
+  // its log, the first live member of the ISR does.
+  std::optional<LeaderAndIsr> elect(const LeaderAndIsr& state) const;
+
+ private:
+  const ReplicaLogs& logs_;
+  Replicas responders_;
+  Replicas measured_;  // the responders that report a log end offset
+  Replicas complete_;  // of those, the ones whose log contains all others
+};
+
+}  // namespace quokka

@@ -1,0 +1,20 @@
+// Operations on /cluster/quokka_generation. Their callbacks run on the session's loop.
+#pragma once
+
+#include "coord/session/zookeeper_session.h"
+#include "protocol/base/result.h"
+
+namespace quokka {
+
+// Records that the controller has marked all partition states as restored. If this write is lost,
+// the next controller only compares the logs once more.
+void mark_generation_applied(ZookeeperSession& session, int32_t generation);
+
+// Allows deletions again. Fails if the cluster is in another generation than the operator has seen.
+void confirm_restore(ZookeeperSession& session, int32_t generation, Function<void(Status)> done);
+
+// Fails with LEADER_NOT_AVAILABLE while a broker may have topics that ZooKeeper lacks. A new topic
+// could take the name of one of them.
+void check_all_topics_known(ZookeeperSession& session, Function<void(Status)> done);
+
+}  // namespace quokka

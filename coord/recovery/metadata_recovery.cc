@@ -1,0 +1,293 @@
+#include "coord/recovery/metadata_recovery.h"
+
+#include <algorithm>
+
+#include "coord/registration/cluster_setup.h"
+#include "coord/remote/tiering_configs.h"
+#include "coord/session/ensure_path.h"
+#include "coord/znodes/broker.h"
+#include "coord/znodes/config.h"
+#include "coord/znodes/controller.h"
+#include "coord/znodes/paths.h"
+#include "coord/znodes/removed_replica.h"
+#include "protocol/base/text_parts.h"
+#include "protocol/base/topic_name.h"
+
+namespace quokka {
+namespace {
+
+// One transaction must stay below ZooKeeper's limit of 1 MB.
+constexpr size_t kRecoveryOpsMax = 1000;
+
+// The former configs are unknown, or may be outdated, so these delete no records.
+znodes::ConfigMap configs_of_recovered(const std::string& topic,
+                                       const std::optional<RemoteTopic>& tiered) {
+  znodes::ConfigMap configs;
+  if (is_internal_topic(topic)) configs["unclean.leader.election.enable"] = "false";
+  if (topic == kGroupMetadataTopic || topic == kTransactionStateTopic) {
+    configs.insert({{"cleanup.policy", "compact"},
+                    {"compression.type", "producer"},
+                    {"segment.bytes", "104857600"}});
+    return configs;
+  }
+  if (topic == kShareGroupStateTopic) configs["segment.bytes"] = "104857600";
+  if (tiered) {
+    configs.insert(tiered->configs.begin(), tiered->configs.end());
+    configs.insert(tiered->inherited_configs.begin(), tiered->inherited_configs.end());
+    if (was_untiered(*tiered))
+      std::erase_if(configs, [](const auto& each) { return is_tiering_key(each.first); });
+  }
+  configs.erase("quokka.remote.recall");
+  configs.erase("remote.log.delete.on.disable");
+  configs["cleanup.policy"] = "delete";
+  configs["retention.ms"] = configs["retention.bytes"] = "-1";
+  return configs;
+}
+
+// Without a state, the controller would take the partition for a new one and elect its first
+// replica.
+void add_restored_state(const TopicPartition& tp, BrokerId replica, std::vector<ZkOp>& ops) {
+  znodes::PartitionState state;
+  state.isr = {replica};
+  state.eligibility.is_restored = true;
+  ops.push_back(ZkOp::create(znodes::partition_path(tp.topic, tp.partition), std::nullopt));
+  ops.push_back(
+      ZkOp::create(znodes::partition_state_path(tp.topic, tp.partition), znodes::encode(state)));
+}
+
+// Fences the controller. Its successor gets an epoch that no broker has seen.
+void add_end_of_term(const StoredZnode& epoch, const StoredZnode& controller, ControllerEpoch known,
+                     std::vector<ZkOp>& ops) {
+  if (controller.exists) ops.push_back(ZkOp::remove(controller.path, kAnyVersion));
+  const auto stored = znodes::parse_controller_epoch(epoch.data.value_or(""));
+  ops.push_back(
+      epoch.put(znodes::encode_controller_epoch(stored ? std::max(*stored, known) : known)));
+  // Brokers would take a controller epoch in an empty ZooKeeper for the trace of an old Kafka.
+  if (!epoch.exists) ops.push_back(ZkOp::remove(epoch.path, kAnyVersion));
+}
+
+}  // namespace
+
+void skip_lost_producer_ids(ZookeeperSession& session, int64_t used_max, uint64_t random,
+                            Function<void(Status)> done) {
+  const int64_t gap = (int64_t{1} << 32) + static_cast<int64_t>(random % (uint64_t{1} << 36));
+  const auto skip = [used_max, gap](const StoredZnode& now) -> Result<ZnodeWrite> {
+    const auto next = znodes::next_producer_id_block(now.data.value_or(""), BrokerId(0));
+    // No ids are handed out from a damaged znode, and an implausibly high one must not overflow.
+    if (!next || std::max(next->first, used_max) > INT64_MAX / 2) return ZnodeWrite();
+    const int64_t last = std::max(next->first, used_max) + gap;
+    return ZnodeWrite{
+        .ops = {now.put(znodes::encode(znodes::ProducerIdBlock{BrokerId(0), last, last}))}};
+  };
+  compare_and_set(session, std::string(znodes::kProducerIdBlock), skip, std::move(done));
+}
+
+void MetadataRecovery::run(Function<void(Status)> done) {
+  done_ = std::move(done);
+  ensure_path(session_, settings_.executes && !settings_.stamp ? "/cluster" : "",
+              then(&MetadataRecovery::recover_cluster_id));
+}
+
+Function<void(Status)> MetadataRecovery::then(void (MetadataRecovery::*next)()) {
+  return scope_.bind([this, next](const Status& status) {
+    status ? (this->*next)() : std::exchange(done_, nullptr)(status);
+  });
+}
+
+void MetadataRecovery::edit(std::vector<std::string> paths, ZnodesEdit change,
+                            Function<void(Status)> done) {
+  auto guarded = [this, alive = scope_.ticket(),
+                  change = std::move(change)](const StoredZnodes& now) mutable -> Ops {
+    if (!alive.is_valid()) return std::vector<ZkOp>();
+    Ops ops = change(now);
+    if (ops && !settings_.executes) ops->clear();
+    return ops;
+  };
+  edit_znodes(session_, std::move(paths), std::move(guarded), std::move(done));
+}
+
+// A controller reads the generation and the assignments only when it is elected.
+void MetadataRecovery::edit_generation(Function<void(znodes::Generation&)> change,
+                                       Function<void(Status)> done) {
+  auto write = [this, change = std::move(change)](const StoredZnodes& now) mutable -> Ops {
+    const Result<znodes::Generation> stored = znodes::parse_generation(now[0].data.value_or(""));
+    if (!stored) return stored.error();
+    generation_ = *stored;
+    change(generation_);
+    std::vector<ZkOp> ops;
+    if (generation_ == *stored) return ops;
+    ops.push_back(now[0].put(znodes::encode(generation_)));
+    add_end_of_term(now[1], now[2], settings_.stamp.value_or(MetadataStamp()).controller_epoch,
+                    ops);
+    return ops;
+  };
+  edit({std::string(znodes::kGeneration), std::string(znodes::kControllerEpoch),
+        std::string(znodes::kController)},
+       std::move(write), std::move(done));
+}
+
+// A broker cannot tell an empty ZooKeeper from a wrong zookeeper.connect, so it leaves that to the
+// operator.
+void MetadataRecovery::recover_cluster_id() {
+  const auto change = [this](const StoredZnodes& now) -> Ops {
+    if (!now[0].exists && settings_.stamp)
+      return invalid_config(
+          "ZooKeeper has no cluster id. Restore its data, or run `quokka recover-metadata`");
+    if (!now[0].exists) {
+      settings_.report("Set the cluster id to " + logs_.cluster_id + ".");
+      return std::vector{now[0].put(znodes::encode_cluster_id(logs_.cluster_id))};
+    }
+    const Result<std::string> stored = znodes::parse_cluster_id(now[0].data.value_or(""));
+    if (!stored) return stored.error();
+    if (*stored == logs_.cluster_id) return std::vector<ZkOp>();
+    return Error{ErrorCode::INCONSISTENT_CLUSTER_ID,
+                 "The log directories belong to cluster " + logs_.cluster_id +
+                     ", but ZooKeeper has cluster " + *stored +
+                     ". Check zookeeper.connect and its chroot."};
+  };
+  edit({std::string(znodes::kClusterId)}, change, then(&MetadataRecovery::create_paths));
+}
+
+void MetadataRecovery::create_paths() {
+  if (!settings_.executes) return join_generation();
+  ensure_persistent_paths(session_, then(&MetadataRecovery::join_generation));
+}
+
+void MetadataRecovery::join_generation() {
+  const auto join = [this](znodes::Generation& generation) {
+    const MetadataStamp stamp = settings_.stamp.value_or(MetadataStamp());
+    // Leaders may have been elected without the logs of a broker that was not awaited.
+    const bool is_in_time =
+        generation.awaits(logs_.broker) || logs_.topics.empty() || !generation.is_applied;
+    if (settings_.is_ahead && !(is_in_time && generation.number > stamp.generation)) {
+      if (generation.is_confirmed) generation.members.clear();
+      generation = {
+          std::max(generation.number, stamp.generation) + 1, generation.members, {}, false, false};
+    }
+    if (generation.is_confirmed) return;
+    generation.members.insert(stamp.peers.begin(), stamp.peers.end());
+    generation.members.insert(logs_.broker);
+    generation.reported.erase(logs_.broker);
+  };
+  edit_generation(join, then(&MetadataRecovery::skip_producer_ids));
+}
+
+void MetadataRecovery::skip_producer_ids() {
+  if (generation_.awaits(logs_.broker)) settings_.on_joined();
+  settings_.report("Skip the producer ids and epochs that may have been used.");
+  if (!settings_.executes) return recover_next_topic();
+  skip_lost_producer_ids(session_, settings_.stamp.value_or(MetadataStamp()).producer_id_max,
+                         settings_.random, then(&MetadataRecovery::recover_next_topic));
+}
+
+void MetadataRecovery::recover_next_topic() {
+  if (logs_.topics.empty()) return finish();
+  const auto next = logs_.topics.extract(logs_.topics.begin());
+  const std::string& name = next.key().name;
+  edit({znodes::topic_path(name), znodes::config_path(znodes::ConfigType::topics, name),
+        znodes::delete_topic_path(name), znodes::removal_record_path(logs_.broker, name)},
+       std::bind_front(&MetadataRecovery::recover_topic, this, next.key(), next.mapped()),
+       then(&MetadataRecovery::recover_next_topic));
+}
+
+MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& topic,
+                                                      const LocalLogs::Logs& logs,
+                                                      const StoredZnodes& now) {
+  const StoredZnode &znode = now[0], &config = now[1], &deletion = now[2], &removals = now[3];
+  Ops ops = std::vector<ZkOp>();
+  // These removals are newer than the logs.
+  if (removals.exists && (generation_.is_confirmed || !settings_.is_ahead)) return ops;
+  Result<znodes::Topic> stored =
+      znode.exists ? znodes::parse_topic(topic.name, znode.data.value_or("")) : znodes::Topic();
+  if (!stored) return stored.error();
+  if (!topic.id.is_zero() && !stored->id.is_zero() && stored->id != topic.id)
+    return resolve_other_id(topic.name, logs, znode, *stored);
+  if (!znode.exists) ops = recover_configs(topic, logs.is_tiered, config);
+  if (!ops) return ops;
+  // The request is for an earlier topic of this name.
+  if (!znode.exists && deletion.exists) ops->push_back(deletion.remove());
+
+  const znodes::Topic before = *stored;
+  if (stored->id.is_zero()) stored->id = topic.id;
+  std::vector<std::string> added;
+  std::vector<ZkOp> states;
+  for (const PartitionIndex index : logs.partitions) {
+    if (states.size() >= kRecoveryOpsMax && settings_.executes) break;
+    std::vector<BrokerId>& replicas = stored->partitions[index];
+    if (std::ranges::count(replicas, logs_.broker) > 0) continue;
+    if (replicas.empty()) add_restored_state({topic.name, index}, logs_.broker, states);
+    replicas.push_back(logs_.broker);
+    added.push_back(std::to_string(index.value));
+  }
+  if (*stored == before) return ops;
+  if (!added.empty())
+    settings_.report("Add broker " + std::to_string(logs_.broker.value) +
+                     " to the replicas of topic " + topic.name + ", partitions " +
+                     joined(added, ",") + ".");
+  ops->push_back(znode.put(znodes::encode(*stored)));
+  if (!states.empty() && (!znode.exists || znode.stat.children == 0))
+    ops->push_back(ZkOp::create(znodes::topic_partitions_path(topic.name), std::nullopt));
+  ops->insert(ops->end(), states.begin(), states.end());
+  return ops;
+}
+
+// The topic was deleted and created again. Two zxids show which topic is the newer one only if the
+// znode is from the history that this broker has seen.
+MetadataRecovery::Ops MetadataRecovery::resolve_other_id(const std::string& name,
+                                                         const LocalLogs::Logs& logs,
+                                                         const StoredZnode& znode,
+                                                         const znodes::Topic& stored) {
+  const bool is_comparable = logs.topic_created >= 0 && znode.stat.czxid < settings_.common_zxid;
+  if (settings_.is_ahead && !is_comparable) conflicts_.push_back(name);
+  if (!settings_.is_ahead || !is_comparable || logs.topic_created <= znode.stat.czxid)
+    return std::vector<ZkOp>();
+  settings_.report("Remove the topic " + name + " of the backup, which a newer one has replaced.");
+  const auto remove = [this](const std::string& path) {
+    session_.remove(path, kAnyVersion, [](ZkOutcome) {});
+  };
+  for (const auto& [index, replicas] : stored.partitions) {
+    remove(znodes::partition_state_path(name, index));
+    remove(znodes::partition_path(name, index));
+  }
+  remove(znodes::topic_partitions_path(name));
+  return std::vector{znode.remove()};
+}
+
+// A config znode without a topic is a leftover of an earlier topic, so it is replaced.
+MetadataRecovery::Ops MetadataRecovery::recover_configs(const LocalLogs::Topic& topic,
+                                                        bool is_tiered, const StoredZnode& znode) {
+  const Result<std::optional<RemoteTopic>> described =
+      settings_.find_tiered ? settings_.find_tiered(topic) : std::optional<RemoteTopic>();
+  if (!described) return described.error();
+  znodes::ConfigMap configs = configs_of_recovered(topic.name, *described);
+  if (is_tiered) configs["remote.storage.enable"] = "true";
+  settings_.report(
+      std::string("Create the ") + (configs.contains("remote.storage.enable") ? "tiered " : "") +
+      "topic " + topic.name + (is_internal_topic(topic.name) ? "." : " with unlimited retention."));
+  return std::vector{znode.put(znodes::encode_config(configs)),
+                     ZkOp::create(znodes::config_change_prefix(),
+                                  znodes::encode(znodes::ConfigChange{"topics/" + topic.name}),
+                                  CreateMode::persistent_sequential)};
+}
+
+void MetadataRecovery::finish() {
+  Function<void(Status)> done = scope_.bind(std::move(done_));
+  if (!conflicts_.empty())
+    return done(
+        Error{ErrorCode::INCONSISTENT_TOPIC_ID,
+              "These topics were deleted and created again, so ZooKeeper and the logs of this "
+              "broker have different topic ids: " +
+                  joined(conflicts_, ", ") +
+                  ". If the logs are the newer ones, run `deleteall /brokers/topics/TOPIC` in "
+                  "zookeeper-shell.sh. Otherwise move these logs out of the log directories. "
+                  "Then try again."});
+  if (!settings_.stamp) return done({});
+  // Only a member counts, in case ZooKeeper was restored once more meanwhile.
+  edit_generation(
+      [this](znodes::Generation& generation) {
+        if (generation.members.contains(logs_.broker)) generation.reported.insert(logs_.broker);
+      },
+      std::move(done));
+}
+
+}  // namespace quokka

@@ -1,0 +1,49 @@
+// Upgrades a cluster of the previous release under load, goes back, and upgrades it again. `make
+// upgrade-test` builds that release and runs this test.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "integration-tests/clients/cluster_znodes.h"
+#include "integration-tests/clients/kafka_client.h"
+#include "integration-tests/cluster/local_cluster.h"
+
+namespace quokka {
+namespace {
+
+TEST(RollingUpgrade, KeepsEveryRecordAndNeedsNoConfirmation) {
+  const char* previous = std::getenv("QUOKKA_PREVIOUS_BIN");
+  if (previous == nullptr) GTEST_SKIP() << "make upgrade-test builds the previous release";
+  const std::string current = built_programs_directory();
+  setenv("QUOKKA_BIN", previous, 1);
+  LocalCluster cluster({.keys = {{"min.insync.replicas", "2"}}});
+  ClusterZnodes znodes(cluster.zookeeper_connect());
+  KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("orders", 1, 3);
+  KafkaProducer producer(cluster.bootstrap(), {{"enable.idempotence", "true"}});
+  size_t sent = 0;
+  const auto send = [&] { producer.send("orders", 0, std::to_string(sent++)); };
+
+  for (const std::string& release : {current, std::string(previous), current}) {
+    setenv("QUOKKA_BIN", release.c_str(), 1);
+    for (const int id : cluster.broker_ids()) {
+      send();
+      if (id == 2)
+        cluster.kill_broker(id);
+      else
+        ASSERT_EQ(cluster.stop_broker(id), 0);
+      send();
+      producer.flush_all_delivered();
+      cluster.start_broker(id);
+      ASSERT_TRUE(eventually(client_timeout_ms, [&] {
+        send();
+        return cluster.is_ready(id) && znodes.partition_state("orders", 0)->isr.size() == 3;
+      })) << cluster.broker(id).output();
+    }
+  }
+  producer.flush_all_delivered();
+  EXPECT_EQ(records_of(cluster.bootstrap(), "orders").size(), sent);
+  EXPECT_EQ(std::ranges::count(znodes.children("/cluster"), "quokka_generation"), 0);
+}
+
+}  // namespace
+}  // namespace quokka
