@@ -13,6 +13,7 @@
 #include "broker/peers/refused_broker.h"
 #include "broker/quota/byte_rate.h"
 #include "broker/replica/idle_fetch_factor.h"
+#include "broker/replica/partition_follower.h"
 #include "broker/replica/replica_space.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"

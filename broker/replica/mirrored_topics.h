@@ -22,19 +22,12 @@ class MirroredTopics {
 
   void set(Links links) EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
-    is_empty_ = links.empty();
     links_ = std::move(links);
-  }
-
-  bool contains(const TopicId& id) const EXCLUDES(mutex_) {
-    if (is_empty_) return false;
-    const MutexLock lock(mutex_);
-    return links_.contains(id);
+    ++revision_;
   }
 
   // Fails with kTopicIsMirror and a message for the client.
   Status check_writable(const std::string& topic, const TopicId& id) const EXCLUDES(mutex_) {
-    if (is_empty_) return {};
     const MutexLock lock(mutex_);
     const auto found = links_.find(id);
     if (found == links_.end()) return {};
@@ -43,9 +36,21 @@ class MirroredTopics {
                                      "topic writable with `quokka link promote` or `failover`."};
   }
 
+  // The same for the produce path, which takes the mutex only once after each set(). The caller
+  // guards `cache`, and uses it for one topic.
+  struct Cache {
+    uint64_t revision = 0;
+    Status writable;
+  };
+  const Status& check_writable(const std::string& topic, const TopicId& id, Cache& cache) const {
+    if (const uint64_t revision = revision_; revision != cache.revision)
+      cache = {revision, check_writable(topic, id)};
+    return cache.writable;
+  }
+
  private:
   mutable Mutex mutex_;
-  std::atomic<bool> is_empty_{true};
+  std::atomic<uint64_t> revision_{0};
   Links links_ GUARDED_BY(mutex_);
 };
 

@@ -1,14 +1,8 @@
-// One partition of which this broker has a replica: a monitor around the log and the core of its role. Its mutex is held for microseconds; what may
-// wait for a device is planned under it and done outside.
-//
-// A request that has to wait is parked in the same hold in which its condition was checked. What wakes it is collected under the lock and called
-// after it; a callback only posts to the loop of the request.
-//
-// While this broker follows, PartitionFollower appends to the log and truncates it.
+// One partition of which this broker has a replica, as its users see it. Any thread may call it, but not under the partition lock. PartitionMonitor
+// implements it, so that a change of the implementation does not rebuild the users.
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -16,19 +10,13 @@
 #include <vector>
 
 #include "broker/log/log_directories.h"
-#include "broker/producer/hand_over.h"
-#include "broker/producer/refused_batches.h"
 #include "broker/replica/ack_hold.h"
 #include "broker/replica/control_news.h"
-#include "broker/replica/follower.h"
-#include "broker/replica/held_acks.h"
 #include "broker/replica/isr_meters.h"
-#include "broker/replica/lagging_followers.h"
 #include "broker/replica/leader.h"
 #include "broker/replica/lost_registrations.h"
 #include "broker/replica/mirrored_topics.h"
 #include "broker/replica/parked_requests.h"
-#include "broker/replica/partition_follower.h"
 #include "broker/replica/role_state.h"
 #include "coord/state_change/state_change_log.h"
 #include "protocol/base/function.h"
@@ -65,7 +53,57 @@ class IsrProposals {
   virtual void propose(std::shared_ptr<Partition> partition, IsrProposal proposal) = 0;
 };
 
-class Partition : public std::enable_shared_from_this<Partition> {
+class PartitionFollower;
+
+// The calls that drive a replica's role: from the controller, from replication and from tiered storage.
+class ReplicaControl {
+ public:
+  virtual ~ReplicaControl() = default;
+  // For the replica fetcher. The caller must keep the partition alive.
+  virtual PartitionFollower& follower() = 0;
+
+  // --- Roles. One caller at a time: control requests run one after another.
+  // Recorded only after the transition succeeded (KAFKA-9769). Returns whether this broker is a new leader, or follows anew.
+  // Fails with kWriteIsBlocked, and changes nothing, if a write keeps the lock for more than a moment.
+  static constexpr ErrorCode kWriteIsBlocked = ErrorCode::REQUEST_TIMED_OUT;
+  virtual Result<bool> take_role(const PartitionRole& role) = 0;
+  // The controller gave or confirmed the role in this registration of the broker; -1 if it does not say in which.
+  virtual void confirm_role(BrokerEpoch registration) = 0;
+  // One more registration was lost. A role that was given or confirmed in a later one stays confirmed.
+  virtual void on_registration_lost() = 0;
+  // Ends the current role until the next take_role, because `leader` has been elected in a later epoch. Requests get NOT_LEADER_OR_FOLLOWER with
+  // that leader. It does not wait for a blocked write. Returns false if this replica knows that epoch already.
+  virtual bool step_down(BrokerId leader, LeaderEpoch epoch) = 0;
+  // Prepares a planned leader change: until `until`, acks=1 waits for replication. Returns false if the ISR has all records so far, or if this broker
+  // does not lead. Otherwise `replicated` is called once, on any thread, when the ISR has those records or the hold has ended.
+  virtual bool hold_acks(MonoTime until, AckCallback replicated) = 0;
+  // StopReplica, or a failed directory: no more reads or appends; everything parked is answered.
+  virtual void stop(ErrorCode for_waiters) = 0;
+  virtual void set_config(LogConfigPtr config) = 0;
+  // The registered brokers, ascending, as this broker was told last.
+  virtual void on_live_brokers(const std::vector<BrokerId>& live) = 0;
+  // See Leader::on_full_replicas.
+  virtual void on_full_replicas(const FullReplicas& full) = 0;
+
+  // --- In-sync set.
+  virtual void on_isr_written(const IsrProposal& proposal, ProposalOutcome outcome, std::optional<CommittedPartitionState> answer) = 0;
+  // Every replica_lag_max / 2.
+  virtual void on_tick() = 0;
+
+  // --- The role, for tiered storage (PartitionTier). A method with a leader epoch fails with
+  // role_has_changed() if the replica no longer has its role of that epoch.
+  // `locked` is *log(), whose lock the caller holds so that it sees the role and the log together.
+  virtual RoleState role_state(const PartitionLog& locked) const REQUIRES(*locked.mutex) = 0;
+  // Raises a leader's log start offset, at most to the high watermark.
+  virtual Status raise_log_start(LeaderEpoch epoch, Offset offset) = 0;
+  // Makes a deferred leader wait without a time limit.
+  virtual Status insist_on_waiting(LeaderEpoch epoch) = 0;
+  // Pool. Makes a deferred leader lead if `is_due`, which runs under the lock. Returns whether it did.
+  virtual bool end_deferral_if(const std::function<bool(const RoleState&)>& is_due) = 0;
+};
+
+// Adds the calls that serve requests.
+class Partition : public ReplicaControl {
  public:
   // Shared by all partitions of a broker; outlives them.
   struct Surroundings {
@@ -86,44 +124,17 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // `committed` is acks=all. `synced` is acks=1, which waits for the local fsync with flush.messages=1, and for replication during a hold.
   enum class AckWhen { committed, synced };
 
-  Partition(TopicPartition name, TopicId topic_id, PartitionLogPtr log, Surroundings& surroundings);
-
   const TopicPartition& name() const { return name_; }
   const TopicId& topic_id() const { return topic_id_; }
   const PartitionLogPtr& log() const { return log_; }
-  // For the replica fetcher. The caller must keep the partition alive.
-  PartitionFollower& follower() { return follower_; }
-
-  // --- Roles. One caller at a time: control requests run one after another.
-  // Recorded only after the transition succeeded (KAFKA-9769). Returns whether this broker is a new leader, or follows anew.
-  // Fails with kWriteIsBlocked, and changes nothing, if a write keeps the lock for more than a moment.
-  static constexpr ErrorCode kWriteIsBlocked = ErrorCode::REQUEST_TIMED_OUT;
-  Result<bool> take_role(const PartitionRole& role) EXCLUDES(*log_->mutex);
-  // The controller gave or confirmed the role in this registration of the broker; -1 if it does not say in which.
-  void confirm_role(BrokerEpoch registration) EXCLUDES(*log_->mutex);
-  // One more registration was lost. A role that was given or confirmed in a later one stays confirmed.
-  void on_registration_lost() EXCLUDES(*log_->mutex);
-  // Ends the current role until the next take_role, because `leader` has been elected in a later epoch. Requests get NOT_LEADER_OR_FOLLOWER with
-  // that leader. It does not wait for a blocked write. Returns false if this replica knows that epoch already.
-  bool step_down(BrokerId leader, LeaderEpoch epoch) EXCLUDES(*log_->mutex);
-  // Prepares a planned leader change: until `until`, acks=1 waits for replication. Returns false if the ISR has all records so far, or if this broker
-  // does not lead. Otherwise `replicated` is called once, on any thread, when the ISR has those records or the hold has ended.
-  bool hold_acks(MonoTime until, AckCallback replicated) EXCLUDES(*log_->mutex);
-  // StopReplica, or a failed directory: no more reads or appends; everything parked is answered.
-  void stop(ErrorCode for_waiters) EXCLUDES(*log_->mutex);
-  LeaderEpoch leader_epoch() const EXCLUDES(*log_->mutex);
-  void set_config(LogConfigPtr config) EXCLUDES(*log_->mutex);
+  virtual LeaderEpoch leader_epoch() const = 0;
+  virtual LogConfigPtr config() const = 0;
   struct Standing {
     bool is_in_sync = false;  // false unless this broker leads
     bool is_adding = false;   // a reassignment adds the replica
     bool is_in_maximal_isr = false;  // in sync, or its addition is in flight
   };
-  Standing standing(BrokerId replica) const EXCLUDES(*log_->mutex);
-  // The registered brokers, ascending, as this broker was told last.
-  void on_live_brokers(const std::vector<BrokerId>& live) EXCLUDES(*log_->mutex);
-  // See Leader::on_full_replicas.
-  void on_full_replicas(const FullReplicas& full) EXCLUDES(*log_->mutex);
-  LogConfigPtr config() const EXCLUDES(*log_->mutex);
+  virtual Standing standing(BrokerId replica) const = 0;
 
   // --- Produce.
   struct AppendPermit {
@@ -134,8 +145,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Stage one: may this broker append? NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS (acks=all), KAFKA_STORAGE_ERROR, kTopicIsMirror.
   // `batch`: an idempotent client's, which is refused too if one before it was. `is_backlogged`: see AppendQueue.
   // `rejected_early`: see EarlyBatches.
-  Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {}, bool is_backlogged = false,
-                                     const std::optional<ProducerBatch>& rejected_early = {}) EXCLUDES(*log_->mutex);
+  virtual Result<AppendPermit> permit_append(int16_t acks, const std::optional<ProducerBatch>& batch = {}, bool is_backlogged = false,
+                                             const std::optional<ProducerBatch>& rejected_early = {}) = 0;
   // Stage two, after the batch was validated outside the lock. `on_done` is kept, and called exactly once, if the result says `waits`; at some time
   // after `give_up`, when nobody waits any more, with REQUEST_TIMED_OUT. Errors: as above, and those of Log::add_as_leader.
   static constexpr MonoTime kNever = ParkedRequests::kNever;
@@ -161,19 +172,19 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   // Called when a transaction marker is queued for appending. If another marker of the producer is appended first, this one fails with
   // REQUEST_TIMED_OUT: the other may be its retry on another connection, after which this one would end the producer's next transaction.
-  uint64_t queue_marker(ProducerId producer) EXCLUDES(*log_->mutex);
+  virtual uint64_t queue_marker(ProducerId producer) = 0;
   // Appends the batches in this order, with as few writes as possible, and sets `result` of each. It blocks while the disk does, so a task of
   // an event loop uses AppendQueue instead.
-  void append_together(std::span<Append* const> appends) EXCLUDES(*log_->mutex);
+  virtual void append_together(std::span<Append* const> appends) = 0;
   // For a link, which brings batches that have their offsets. Runs `append` under the lock if this broker leads in `epoch`, and then replicates
   // what it has added to the log. Only control batches may use the disk's reserve. It blocks like append_together.
   enum class Mirrored { records, control_batches };
-  Status append_mirrored(LeaderEpoch epoch, Mirrored kind, const std::function<Status(Log&)>& append) EXCLUDES(*log_->mutex);
+  virtual Status append_mirrored(LeaderEpoch epoch, Mirrored kind, const std::function<Status(Log&)>& append) = 0;
   // Before the coordinator of a transactional batch is asked whether this partition takes part; nullopt: it need not be, the transaction is open here.
   // NOT_LEADER_OR_FOLLOWER.
-  Result<std::optional<TransactionGuard>> begin_verification(const ProducerBatch& batch) EXCLUDES(*log_->mutex);
+  virtual Result<std::optional<TransactionGuard>> begin_verification(const ProducerBatch& batch) = 0;
   // What is known of producers, longest silent first. NOT_LEADER_OR_FOLLOWER.
-  Result<std::vector<ProducerEntry>> producers() const EXCLUDES(*log_->mutex);
+  virtual Result<std::vector<ProducerEntry>> producers() const = 0;
 
   // --- Fetch.
   struct Read {
@@ -202,11 +213,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   // Errors: NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, OFFSET_NOT_AVAILABLE, KAFKA_STORAGE_ERROR,
   // UNKNOWN_LEADER_EPOCH for a replica that is not assigned.
-  Result<ReadAnswer> read(const Read& read) EXCLUDES(*log_->mutex);
+  virtual Result<ReadAnswer> read(const Read& read) = 0;
   // Who besides this leader could serve a consumer at `offset` (KIP-392); nobody if this broker does not lead.
-  std::vector<Leader::Holder> holders(Offset offset) const EXCLUDES(*log_->mutex);
+  virtual std::vector<Leader::Holder> holders(Offset offset) const = 0;
   // False if there is more to read than up to `end` already, or the role changed: read again. The waiter is dropped when woken.
-  bool park(const FetchWaiterPtr& waiter, Isolation isolation, Offset end, LeaderEpoch current_leader_epoch) EXCLUDES(*log_->mutex);
+  virtual bool park(const FetchWaiterPtr& waiter, Isolation isolation, Offset end, LeaderEpoch current_leader_epoch) = 0;
 
   // --- Offsets.
   struct OffsetView {
@@ -222,33 +233,26 @@ class Partition : public std::enable_shared_from_this<Partition> {
     }
   };
   // Errors as in read().
-  Result<OffsetView> offsets(LeaderEpoch current_leader_epoch, bool leader_only) const EXCLUDES(*log_->mutex);
+  virtual Result<OffsetView> offsets(LeaderEpoch current_leader_epoch, bool leader_only) const = 0;
   // Records and the bounds that hold for them, of one hold: what is found is not judged by what became of the log later.
   struct TimestampSearch {
     OffsetView view;
     TimestampPlan plan;  // to be run outside the lock
   };
   // nullopt searches the largest timestamp.
-  Result<TimestampSearch> plan_timestamp_search(LeaderEpoch current_leader_epoch, bool leader_only, std::optional<int64_t> timestamp) const
-      EXCLUDES(*log_->mutex);
+  virtual Result<TimestampSearch> plan_timestamp_search(LeaderEpoch current_leader_epoch, bool leader_only, std::optional<int64_t> timestamp) const = 0;
   struct SegmentTimes {
     OffsetView view;
     std::vector<std::pair<Offset, int64_t>> segments;  // base offsets, and when each was last written (wall clock, ms)
     int64_t now_ms = 0;
   };
-  Result<SegmentTimes> segment_times(bool leader_only) const EXCLUDES(*log_->mutex);
-  Result<EpochEnd> end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked, bool leader_only) const EXCLUDES(*log_->mutex);
+  virtual Result<SegmentTimes> segment_times(bool leader_only) const = 0;
+  virtual Result<EpochEnd> end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked, bool leader_only) const = 0;
   // DeleteRecords: raises the log start; offset -1 is the high watermark. Returns the offset that low_watermark() must reach.
-  Result<Offset> delete_records(Offset before) EXCLUDES(*log_->mutex);
+  virtual Result<Offset> delete_records(Offset before) = 0;
   // While the result is below `target`, `waiter` is parked. It is woken once, when the target is
   // reached or this broker stops leading.
-  Result<Offset> low_watermark(Offset target = {}, const FetchWaiterPtr& waiter = nullptr)
-      EXCLUDES(*log_->mutex);
-
-  // --- In-sync set.
-  void on_isr_written(const IsrProposal& proposal, ProposalOutcome outcome, std::optional<CommittedPartitionState> answer) EXCLUDES(*log_->mutex);
-  // Every replica_lag_max / 2.
-  void on_tick() EXCLUDES(*log_->mutex);
+  virtual Result<Offset> low_watermark(Offset target = {}, const FetchWaiterPtr& waiter = nullptr) = 0;
 
   // A snapshot, taken in one hold of the lock.
   struct State {
@@ -271,92 +275,18 @@ class Partition : public std::enable_shared_from_this<Partition> {
     int64_t bytes = 0;
     bool is_mirror = false;  // A link brings its offsets, producers and transaction markers.
   };
-  State state() const EXCLUDES(*log_->mutex);
+  virtual State state() const = 0;
 
-  // --- The role, for tiered storage (PartitionTier). A method with a leader epoch fails with
-  // role_has_changed() if the replica no longer has its role of that epoch.
-  // `locked` is *log(), whose lock the caller holds so that it sees the role and the log together.
-  RoleState role_state(const PartitionLog& locked) const REQUIRES(*locked.mutex);
-  // Raises a leader's log start offset, at most to the high watermark.
-  Status raise_log_start(LeaderEpoch epoch, Offset offset) EXCLUDES(*log_->mutex);
-  // Makes a deferred leader wait without a time limit.
-  Status insist_on_waiting(LeaderEpoch epoch) EXCLUDES(*log_->mutex);
-  // Pool. Makes a deferred leader lead if `is_due`, which runs under the lock. Returns whether it did.
-  bool end_deferral_if(const std::function<bool(const RoleState&)>& is_due) EXCLUDES(*log_->mutex);
-
- private:
-  // What is to be done after unlocking.
-  struct Afterwards {
-    std::optional<IsrProposal> proposal;
-    ReleasedRequests released;
-    bool flush = false;
-    std::optional<MonoTime> end_holds_at;
-  };
-
-  // Makes the log report its flushes to this partition.
-  void attach() EXCLUDES(*log_->mutex);
-  Duration role_lock_timeout() const { return log_->health()->hangs() ? Duration() : Duration::millis(250); }
-  Result<bool> make_leader(const PartitionRole& role) EXCLUDES(*log_->mutex);
-  Result<bool> make_follower(const PartitionRole& role) EXCLUDES(*log_->mutex);
-  void defer_if_unsure(const PartitionRole& role) REQUIRES(*log_->mutex);
-  void start_leading(const PartitionRole& role, Afterwards& after) REQUIRES(*log_->mutex);
-  Status raise_log_start(Offset offset, Afterwards& after) REQUIRES(*log_->mutex);
-  Leader::Settings leader_settings(const LogConfig& config) const;
-  // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS if `for_all`.
-  Status check_appendable(bool for_all) const REQUIRES(*log_->mutex);
-  // KAFKA_STORAGE_ERROR if the records of clients must wait for disk space.
-  Status check_space() const REQUIRES(*log_->mutex);
-  void remember_refusal(const std::optional<ProducerBatch>& batch, ErrorCode error) REQUIRES(*log_->mutex);
-  // Returns an error if an earlier batch of this producer was refused and has not come again.
-  Status check_refused(const std::optional<ProducerBatch>& batch) REQUIRES(*log_->mutex);
-  Result<Appended> add(Append& append, WallTime now, AppendRun& run) REQUIRES(*log_->mutex);
-  // Parks the callback of an appended batch, unless it can be acknowledged at once.
-  void await_ack(Append& append, Afterwards& after) REQUIRES(*log_->mutex);
-  // Runs when a timer of HeldAcks expires.
-  void end_holds() EXCLUDES(*log_->mutex);
-  bool has_valid_ticket(const Append& marker) const REQUIRES(*log_->mutex);
-  void check_purges(const Read& read, ReadAnswer& answer) REQUIRES(*log_->mutex);
-  void update_purge_limit() REQUIRES(*log_->mutex);
-  ErrorCode check_epoch(LeaderEpoch asked) const REQUIRES(*log_->mutex);
-  ErrorCode check_readable(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
-  Result<OffsetView> view_offsets(LeaderEpoch current_leader_epoch, bool leader_only) const REQUIRES(*log_->mutex);
-  Offset end_for(Isolation isolation) const REQUIRES(*log_->mutex);
-  void collect(const Leader::Effects& effects, Afterwards& after) REQUIRES(*log_->mutex);
-  void on_log_grown(Afterwards& after) REQUIRES(*log_->mutex);
-  void collect_acks(Afterwards& after) REQUIRES(*log_->mutex);
-  void want_flush(Afterwards& after) REQUIRES(*log_->mutex);
-  void on_flushed() EXCLUDES(*log_->mutex);
-  void perform(Afterwards after) EXCLUDES(*log_->mutex);
+ protected:
+  Partition(TopicPartition name, TopicId topic_id, PartitionLogPtr log) : name_(std::move(name)), topic_id_(topic_id), log_(std::move(log)) {}
 
   const TopicPartition name_;
   const TopicId topic_id_;
   const PartitionLogPtr log_;
-  Surroundings& surroundings_;
-
-  BrokerId leader_id_ GUARDED_BY(*log_->mutex);
-  LeaderEpoch leader_epoch_ GUARDED_BY(*log_->mutex);
-  LeaderEpoch successor_epoch_ GUARDED_BY(*log_->mutex);  // of leader_id_ after step_down(), and otherwise -1
-  ControllerEpoch controller_epoch_ GUARDED_BY(*log_->mutex);
-  std::optional<Leader> leading_ GUARDED_BY(*log_->mutex);     // at most one of the two
-  std::optional<Follower> following_ GUARDED_BY(*log_->mutex);
-  std::unique_ptr<PartitionRole> deferred_role_ GUARDED_BY(*log_->mutex);  // see RoleState::Role::deferred_leader
-  std::optional<MonoTime> deferred_until_ GUARDED_BY(*log_->mutex);        // nullopt if it waits for as long as it takes
-  FullReplicas deferred_full_ GUARDED_BY(*log_->mutex);
-  BrokerEpoch role_registration_ GUARDED_BY(*log_->mutex);  // in which the controller gave or confirmed the role last; -1 if it did not say
-  bool is_confirmed_ GUARDED_BY(*log_->mutex) = false;      // that registration was not lost
-  bool reassigning_ GUARDED_BY(*log_->mutex) = false;
-  std::vector<BrokerId> adding_ GUARDED_BY(*log_->mutex);
-  LaggingFollowers lagging_ GUARDED_BY(*log_->mutex);
-  RefusedBatches refused_ GUARDED_BY(*log_->mutex);
-  HandOver hand_over_ GUARDED_BY(*log_->mutex);
-  std::map<ProducerId, uint64_t> marker_tickets_ GUARDED_BY(*log_->mutex);  // of the markers that are queued
-  uint64_t last_marker_ticket_ GUARDED_BY(*log_->mutex) = 0;
-  ParkedRequests parked_ GUARDED_BY(*log_->mutex);
-  HeldAcks held_acks_ GUARDED_BY(*log_->mutex);
-  PartitionFollower follower_;
 };
 
 using PartitionPtr = std::shared_ptr<Partition>;
+PartitionPtr make_partition(TopicPartition name, TopicId topic_id, PartitionLogPtr log, Partition::Surroundings& surroundings);
 
 // Partition::append_together for a single batch.
 inline Result<Partition::Appended> append_one(Partition& partition, Partition::Append append) {

@@ -61,7 +61,7 @@ bool follows_outage(const Follower& follower, const Log& log) {
 }  // namespace
 
 PartitionFollower::PartitionFollower(const TopicPartition& name, const PartitionLogPtr& log,
-                                     std::optional<Follower>& following, ParkedRequests& parked,
+                                     Follower* const& following, ParkedRequests& parked,
                                      LogDirectories& directories, Loop& clock)
     : name_(name),
       log_(log),

@@ -33,10 +33,10 @@ struct FetchFrom {
 // method leaves the log unchanged and returns FENCED_LEADER_EPOCH.
 class PartitionFollower {
  public:
-  // `following` is empty unless this broker follows. All arguments must outlive this object.
+  // `following` is null unless this broker follows. All arguments must outlive this object.
   PartitionFollower(const TopicPartition& name, const PartitionLogPtr& log,
-                    std::optional<Follower>& following, ParkedRequests& parked,
-                    LogDirectories& directories, Loop& clock);
+                    Follower* const& following, ParkedRequests& parked, LogDirectories& directories,
+                    Loop& clock);
   PartitionFollower(const PartitionFollower&) = delete;
   PartitionFollower& operator=(const PartitionFollower&) = delete;
 
@@ -124,7 +124,7 @@ class PartitionFollower {
   std::atomic<bool> has_caught_up_{false};
   std::atomic<bool> is_integrity_unstored_{false};
 
-  std::optional<Follower>& following_ GUARDED_BY(*log_->mutex);
+  Follower* const& following_ GUARDED_BY(*log_->mutex);
   ParkedRequests& parked_ GUARDED_BY(*log_->mutex);
   std::string outdated_log_ GUARDED_BY(*log_->mutex);  // the stray directory of copy_again()
   LeaderEpoch outdated_in_ GUARDED_BY(*log_->mutex);   // the leader epoch in which it was made

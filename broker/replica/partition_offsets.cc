@@ -1,13 +1,13 @@
 // The queries of Partition that ListOffsets and OffsetForLeaderEpoch use. They change nothing.
 #include <algorithm>
 
-#include "broker/replica/partition.h"
+#include "broker/replica/partition_monitor.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
 
-Result<Partition::OffsetView> Partition::view_offsets(LeaderEpoch current_leader_epoch,
-                                                      bool leader_only) const {
+Result<Partition::OffsetView> PartitionMonitor::view_offsets(LeaderEpoch current_leader_epoch,
+                                                             bool leader_only) const {
   const Log& log = *log_->log;
   if (const ErrorCode error = check_readable(current_leader_epoch, leader_only);
       error != ErrorCode::NONE)
@@ -16,17 +16,17 @@ Result<Partition::OffsetView> Partition::view_offsets(LeaderEpoch current_leader
                   log.log_end(),   leader_epoch_,        {}};
   view.start_epoch = log.epochs().epoch_at(log.log_start());
   view.local_start = local_log_start(log);
-  view.high_watermark_lags = leading_ && view.high_watermark < leading_->epoch_start();
+  view.high_watermark_lags = leading() && view.high_watermark < leading()->epoch_start();
   return view;
 }
 
-Result<Partition::OffsetView> Partition::offsets(LeaderEpoch current_leader_epoch,
-                                                 bool leader_only) const {
+Result<Partition::OffsetView> PartitionMonitor::offsets(LeaderEpoch current_leader_epoch,
+                                                        bool leader_only) const {
   StateLock lock(*log_->mutex);
   return view_offsets(current_leader_epoch, leader_only);
 }
 
-Result<Partition::TimestampSearch> Partition::plan_timestamp_search(
+Result<Partition::TimestampSearch> PartitionMonitor::plan_timestamp_search(
     LeaderEpoch current_leader_epoch, bool leader_only, std::optional<int64_t> timestamp) const {
   StateLock lock(*log_->mutex);
   const Result<OffsetView> view =
@@ -35,7 +35,7 @@ Result<Partition::TimestampSearch> Partition::plan_timestamp_search(
   return TimestampSearch{*view, log_->log->reader().plan_timestamp_search(timestamp)};
 }
 
-Result<Partition::SegmentTimes> Partition::segment_times(bool leader_only) const {
+Result<Partition::SegmentTimes> PartitionMonitor::segment_times(bool leader_only) const {
   const int64_t now_ms = surroundings_.clock.wall_now().ms;
   StateLock lock(*log_->mutex);
   const Result<OffsetView> view = view_offsets(LeaderEpoch(), leader_only);
@@ -49,8 +49,8 @@ Result<Partition::SegmentTimes> Partition::segment_times(bool leader_only) const
   return times;
 }
 
-Result<EpochEnd> Partition::end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked,
-                                         bool leader_only) const {
+Result<EpochEnd> PartitionMonitor::end_of_epoch(LeaderEpoch current_leader_epoch, LeaderEpoch asked,
+                                                bool leader_only) const {
   StateLock lock(*log_->mutex);
   if (const ErrorCode error = check_readable(current_leader_epoch, leader_only);
       error != ErrorCode::NONE)

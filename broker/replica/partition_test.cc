@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/log/producer_batches.h"
+#include "broker/producer/hand_over.h"
 #include "broker/replica/testing/partition_for_test.h"
 
 namespace quokka {

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/replica/partition_follower.h"
 #include "broker/replica/under_replication.h"
 #include "coord/controller/effects.h"
 #include "coord/controller/election.h"
@@ -254,7 +255,7 @@ Result<PartitionPtr> ReplicaTable::find_or_create(const RoleChange& change) {
   Result<PartitionLogPtr> log = log_for(change);
   if (!log) return log.error();
   if (*log != loaded) (*log)->integrity = LogIntegrity::recreated;
-  auto partition = std::make_shared<Partition>(change.partition, change.topic_id, *std::move(log), surroundings_);
+  auto partition = make_partition(change.partition, change.topic_id, *std::move(log), surroundings_);
   put(change.partition, partition);
   return partition;
 }

@@ -22,7 +22,6 @@ COLUMNS_MAX = 100
 WIDER_CLASSES: dict[str, int] = {
     "quokka::Group": 36,
     "quokka::Log": 31,
-    "quokka::Partition": 38,
     "quokka::Picture": 32,
     "quokka::ZookeeperClient::Core": 31,
 }

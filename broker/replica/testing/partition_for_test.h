@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/log/testing/test_log.h"
+#include "broker/replica/partition_follower.h"
 #include "broker/replica/replica_table.h"
 
 namespace quokka::testing {
