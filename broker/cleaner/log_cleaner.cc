@@ -146,7 +146,7 @@ LogCleaner::Look LogCleaner::look_at_all(const std::set<TopicPartition>& busy, c
     look.overdue_ms = std::max(look.overdue_ms, found->range.overdue_ms);
     if (found->due && (!best || found->range.ratio() > best->range.ratio())) best = std::move(*found);
   }
-  if (!best) return look;
+  if (!best || ports_.directories.deletion_hold().is_active()) return look;
   look.cleaning = std::make_shared<Cleaning>(ports_.disk, ports_.directories, std::move(best->plan), std::move(cleaning), ports_.loop.wall_now());
   return look;
 }
@@ -243,7 +243,8 @@ void LogCleaner::on_step(size_t index, Result<Cleaning::State> state) {
   else if (*state == Cleaning::State::done)
     on_done(worker);
   else
-    log_info("Log cleaning of {} was aborted because the log was truncated, deleted or moved, or its cleanup.policy changed", worker.partition);
+    log_info("Log cleaning of {} was aborted because the log was truncated, deleted or moved, its cleanup.policy changed, or deletions are suspended",
+             worker.partition);
   busy_.erase(worker.partition);
   worker.cleaning.reset();
   look(index);

@@ -66,6 +66,23 @@ TEST(LogCleaner, CleansWhatIsDirtyAndChecksItInACheckpointOfKafkas) {
   EXPECT_EQ(**disk.read_file("/a/cleaner-offset-checkpoint"), "0\n0\n");
 }
 
+TEST(LogCleaner, AHoldEndsACompactionInProgressAndDelaysTheNext) {
+  MemoryDisk disk;
+  CompactedLife life(disk, compacted(), settings());
+  put_many(life, 60, 7);
+  life.seal();
+  const auto cleaning = life.begin_cleaning();
+  ASSERT_EQ(cleaning->step().value(), Cleaning::State::going_on);
+  life.directories.deletion_hold().set(DeletionHold::State::unconfirmed);
+  while (cleaning->step().value() == Cleaning::State::going_on) continue;
+  life.cleaner.start();
+  life.run();
+  EXPECT_EQ(life.records().size(), 60u);
+  life.directories.deletion_hold().set(DeletionHold::State::released);
+  life.advance(Duration::seconds(15));
+  EXPECT_EQ(life.records().size(), 7u);
+}
+
 TEST(LogCleaner, LeavesLogsAloneThatAreNotCompactedOrNotDirtyEnough) {
   for (const bool compact : {false, true}) {
     MemoryDisk disk;

@@ -31,11 +31,12 @@ bool confirms_deletion(const TopicZnode& znode, const OffsetRecord& record) {
 }  // namespace
 
 DeletedTopicOffsets::DeletedTopicOffsets(Loop& loop, const ViewHolder& view, ReadTopicZnodes read,
-                                         GroupOffsets& offsets,
+                                         const DeletionHold& hold, GroupOffsets& offsets,
                                          Function<void(GroupEffects)> perform)
     : loop_(loop),
       view_(view),
       read_(std::move(read)),
+      hold_(hold),
       offsets_(offsets),
       perform_(std::move(perform)) {}
 
@@ -59,10 +60,12 @@ void DeletedTopicOffsets::on_partitions_deleted(const std::vector<TopicPartition
     return;
   }
   const std::set<TopicPartition> deleted(partitions.begin(), partitions.end());
-  offsets_.mark_obsolete([&](const TopicPartition& partition, const OffsetRecord&) {
-    return deleted.contains(partition);
+  const bool is_held = hold_.is_active();
+  // Without a topic id, no later check could tell the offset from one of a recreated topic.
+  offsets_.mark_obsolete([&](const TopicPartition& partition, const OffsetRecord& record) {
+    return deleted.contains(partition) && (!is_held || record.topic_id.is_zero());
   });
-  perform_(offsets_.on_partitions_deleted(partitions, now()));
+  if (!is_held) perform_(offsets_.on_partitions_deleted(partitions, now()));
   // The next check also finds a commit that was validated before the deletion and arrives after it.
   pause_.reset();
   check_later();
@@ -122,18 +125,24 @@ bool DeletedTopicOffsets::mark_obsolete(const std::set<std::string>& topics,
                                         const TopicZnodes& znodes) {
   // The view is taken after the read: it has the topic of every offset that was committed since.
   const ClusterViewPtr view = view_.get();
-  offsets_.mark_obsolete([&](const TopicPartition& partition, const OffsetRecord& record) {
+  const auto is_deleted = [&](const TopicPartition& partition, const OffsetRecord& record) {
     const auto znode = znodes.find(partition.topic);
     return znode != znodes.end() && is_suspect(*view, partition.topic, record.topic_id) &&
            confirms_deletion(znode->second, record);
-  });
+  };
+  std::set<std::string> undecided;
+  if (hold_.is_active())
+    undecided = offsets_.topics_where(is_deleted);
+  else
+    offsets_.mark_obsolete(is_deleted);
   // An offset of a topic that the view lacks is served as long as nothing more is known about it.
   return std::ranges::all_of(topics, [&](const std::string& topic) {
-    return znodes.contains(topic) || view->topic(topic) == nullptr;
+    return (znodes.contains(topic) && !undecided.contains(topic)) || view->topic(topic) == nullptr;
   });
 }
 
 bool DeletedTopicOffsets::remove_obsolete() {
+  if (hold_.is_active()) return true;
   GroupOffsets::Obsolete obsolete = offsets_.remove_obsolete(now());
   if (obsolete.any) perform_(std::move(obsolete.effects));
   return obsolete.any;

@@ -5,6 +5,9 @@
 // view may lag, so a suspect offset becomes obsolete only when ZooKeeper agrees, or when the
 // controller reports the deletion. Tombstones for obsolete offsets are retried until they are
 // written. GroupShard owns this object and calls it on the shard's loop.
+//
+// During a DeletionHold it writes no tombstones, and suspect offsets stay suspect, because their
+// topic may come back.
 #pragma once
 
 #include <set>
@@ -13,6 +16,7 @@
 
 #include "broker/group/group_offsets.h"
 #include "broker/group/topic_znodes.h"
+#include "broker/log/deletion_hold.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/backoff.h"
 #include "protocol/base/scope.h"
@@ -24,7 +28,8 @@ class DeletedTopicOffsets {
   // The references must outlive it. `perform` carries out effects, and applies the records of a
   // successful append before it returns.
   DeletedTopicOffsets(Loop& loop, const ViewHolder& view, ReadTopicZnodes read,
-                      GroupOffsets& offsets, Function<void(GroupEffects)> perform);
+                      const DeletionHold& hold, GroupOffsets& offsets,
+                      Function<void(GroupEffects)> perform);
 
   void on_loaded();
   void on_unloaded();
@@ -43,13 +48,14 @@ class DeletedTopicOffsets {
   void check();
   void check_later();
   bool mark_obsolete(const std::set<std::string>& topics, const TopicZnodes& znodes);
-  // Returns true if there were obsolete offsets.
+  // Returns true if obsolete offsets may remain.
   bool remove_obsolete();
   GroupTime now() const { return {loop_.now(), loop_.wall_now()}; }
 
   Loop& loop_;
   const ViewHolder& view_;
   const ReadTopicZnodes read_;
+  const DeletionHold& hold_;
   GroupOffsets& offsets_;
   Function<void(GroupEffects)> perform_;
 

@@ -53,12 +53,15 @@ class DeletedTopicOffsetsTest : public testing::Test {
   ManualLoop loop_;
   ViewHolder view_;
   GroupHarness groups_;
+  DeletionHold hold_;
   std::optional<TopicZnode> znode_;  // of topic t; nullopt: the read fails
   DeletedTopicOffsets deleted_{
-      loop_, view_,
+      loop_,
+      view_,
       [this](const std::set<std::string>&, Function<void(TopicZnodes)> done) {
         done(znode_ ? TopicZnodes{{"t", *znode_}} : TopicZnodes());
       },
+      hold_,
       groups_.core.offsets(),
       [this](GroupEffects effects) { groups_.perform(std::move(effects)); }};
 };
@@ -124,6 +127,45 @@ TEST_F(DeletedTopicOffsetsTest, AnotherTopicIdCountsOnlyIfZookeeperHasANewerTopi
   EXPECT_EQ(offset_after_check(), 60) << "the same znode got a new id";
   zookeeper_has(kNew, kCommittedAtMs + 1);
   EXPECT_EQ(offset_after_check(), -1);
+  EXPECT_EQ(tombstones(), 1u);
+}
+
+TEST_F(DeletedTopicOffsetsTest, AnOffsetSurvivesIfItsTopicComesBackDuringAHold) {
+  commit(60, kOld);
+  hold_.set(DeletionHold::State::unconfirmed);
+  delete_topic();
+  znode_ = TopicZnode();
+  EXPECT_EQ(offset_after_check(), 60);
+  put_in_view("t", kOld);
+  hold_.set(DeletionHold::State::released);
+  EXPECT_EQ(offset_after_check(), 60);
+  EXPECT_EQ(tombstones(), 0u);
+}
+
+TEST_F(DeletedTopicOffsetsTest, AnOffsetOfAnotherTopicIdIsUndecidedUntilTheHoldEnds) {
+  commit(60, kOld);
+  hold_.set(DeletionHold::State::unconfirmed);
+  put_in_view("t", kNew);
+  zookeeper_has(kNew, kCommittedAtMs + 1);
+  std::optional<bool> is_known;
+  deleted_.resolve({"t"}, [&](bool known) { is_known = known; });
+  loop_.advance(Duration::seconds(100));
+  EXPECT_EQ(is_known, false);
+  EXPECT_EQ(tombstones(), 0u);
+  hold_.set(DeletionHold::State::released);
+  loop_.advance(Duration::seconds(30));
+  EXPECT_EQ(tombstones(), 1u);
+}
+
+TEST_F(DeletedTopicOffsetsTest, ADeletionDuringAShortHoldIsNotForgotten) {
+  commit(60, TopicId());
+  hold_.set(DeletionHold::State::checking);
+  delete_topic();
+  put_in_view("t", kNew);
+  loop_.advance(Duration::seconds(2));
+  EXPECT_EQ(tombstones(), 0u);
+  hold_.set(DeletionHold::State::released);
+  loop_.advance(Duration::seconds(3));
   EXPECT_EQ(tombstones(), 1u);
 }
 

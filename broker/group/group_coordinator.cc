@@ -31,8 +31,8 @@ GroupCoordinator::GroupCoordinator(Settings settings, Ports ports)
     : settings_(std::move(settings)), ports_(std::move(ports)), shards_(ports_.loops, ports_.topic, [this](PartitionIndex partition, Loop& loop) {
         Journal::Settings journal = settings_.journal;
         journal.partition = {std::string(kGroupMetadataTopic), partition};
-        return std::make_unique<GroupShard>(settings_.groups, std::move(journal), Journal::Ports{loop, ports_.pool, ports_.logs}, ports_.view,
-                                            ports_.read_topics, ports_.shares);
+        return std::make_unique<GroupShard>(settings_.groups, std::move(journal), Journal::Ports{loop, ports_.pool, ports_.logs},
+                                            GroupShard::Metadata{ports_.view, ports_.read_topics, ports_.hold}, ports_.shares);
       }) {}
 
 void GroupCoordinator::start() {

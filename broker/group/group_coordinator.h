@@ -34,6 +34,7 @@ class GroupCoordinator {
     Random& random;
     ReadTopicZnodes read_topics;
     ShareGroupPorts shares;
+    const DeletionHold& hold = kNoDeletionHold;
   };
 
   GroupCoordinator(Settings settings, Ports ports);

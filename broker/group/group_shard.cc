@@ -12,12 +12,13 @@ namespace quokka {
 
 namespace {
 
-// A topic is deleted if its znode is gone or has another id. A failed read proves nothing.
-auto deleted_topic_finder(ReadTopicZnodes read_topics) {
-  return [read = std::move(read_topics)](std::map<TopicId, std::string> topics, Function<void(std::set<TopicId>)> done) {
+// A topic is deleted if its znode is gone or has another id. A failed read proves nothing, and neither does a read during a hold.
+auto deleted_topic_finder(ReadTopicZnodes read_topics, const DeletionHold& hold) {
+  return [read = std::move(read_topics), &hold](std::map<TopicId, std::string> topics, Function<void(std::set<TopicId>)> done) {
     std::set<std::string> names;
     for (const auto& [id, topic] : topics) names.insert(topic);
-    read(std::move(names), [asked = std::move(topics), then = std::move(done)](TopicZnodes znodes) mutable {
+    read(std::move(names), [asked = std::move(topics), then = std::move(done), &hold](TopicZnodes znodes) mutable {
+      if (hold.is_active()) return then({});
       std::set<TopicId> deleted;
       for (const auto& [id, topic] : asked) {
         const auto found = znodes.find(topic);
@@ -34,16 +35,16 @@ std::string not_a_consumer_group(const std::string& group) { return "Group " + g
 
 }  // namespace
 
-GroupShard::GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view, ReadTopicZnodes read_topics,
-                       ShareGroupPorts share_ports)
+GroupShard::GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, const Metadata& metadata, ShareGroupPorts share_ports)
     : loop_(ports.loop),
       partition_(journal.partition),
-      topics_(view),
+      topics_(metadata.view),
+      hold_(metadata.hold),
       has_static_members_(settings.has_static_members),
       core_(settings, topics_),
-      deleted_topics_(loop_, view, read_topics, core_.offsets(), [this](GroupEffects effects) { perform(std::move(effects)); }),
+      deleted_topics_(loop_, metadata.view, metadata.read_topics, hold_, core_.offsets(), [this](GroupEffects effects) { perform(std::move(effects)); }),
       journal_(std::move(journal), ports, *this),
-      shares_(std::move(settings.share), {loop_, journal_, topics_, std::move(share_ports), deleted_topic_finder(std::move(read_topics)),
+      shares_(std::move(settings.share), {loop_, journal_, topics_, std::move(share_ports), deleted_topic_finder(metadata.read_topics, hold_),
                                           [this](const std::string& group) { return core_.find(group) != nullptr; }}) {}
 
 ErrorCode GroupShard::readiness() const { return coordinator_readiness(journal_); }
@@ -197,7 +198,7 @@ void GroupShard::on_topics_replaced() {
 }
 
 void GroupShard::on_retention() {
-  if (journal_.phase() == Journal::Phase::active) perform(core_.on_retention(now()));
+  if (journal_.phase() == Journal::Phase::active && !hold_.is_active()) perform(core_.on_retention(now()));
   deleted_topics_.check_all();
   shares_.check_topics();
 }

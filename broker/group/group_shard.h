@@ -18,9 +18,13 @@ namespace quokka {
 
 class GroupShard final : public JournalState {
  public:
-  // `view` outlives it.
-  GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, ViewHolder& view, ReadTopicZnodes read_topics,
-             ShareGroupPorts share_ports);
+  // The sources of the cluster's metadata, and whether it may justify a deletion. The references outlive the shard.
+  struct Metadata {
+    ViewHolder& view;
+    ReadTopicZnodes read_topics;
+    const DeletionHold& hold;
+  };
+  GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, const Metadata& metadata, ShareGroupPorts share_ports);
 
   Journal& journal() { return journal_; }
   // A group id belongs either to a share group or to a group of GroupCore. The requests below reject the ids of share groups, except where noted.
@@ -77,6 +81,7 @@ class GroupShard final : public JournalState {
   Loop& loop_;
   const TopicPartition partition_;
   const ViewTopics topics_;
+  const DeletionHold& hold_;
   const bool has_static_members_;
   GroupCore core_;
   DeletedTopicOffsets deleted_topics_;

@@ -8,6 +8,7 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/log/log_directories.h"
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
 #include "broker/security/audited_changes.h"
@@ -24,6 +25,7 @@ namespace {
 struct Parts {
   ReplicaTable& replicas;
   ViewHolder& view;
+  const DeletionHold& hold;
   const Access access;
 };
 
@@ -87,6 +89,11 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
     if (is_internal_topic(topic)) return ErrorCode::INVALID_TOPIC_EXCEPTION;
     const PartitionPtr partition = parts_.replicas.find(topic, index);
     if (!partition) return missing_partition_error(parts_.replicas, view, topic, index);
+    if (parts_.hold.awaits_confirmation()) {
+      // The response has no field for a message.
+      log_warn_every(Duration::seconds(10), "Rejected DeleteRecords for {}: {}", partition->name(), kDeletionsAreHeld);
+      return ErrorCode::POLICY_VIOLATION;
+    }
     const Offset old_start = partition->state().log_start;
     const Result<Offset> target = partition->delete_records(before);
     if (!target) return target.code();
@@ -150,8 +157,9 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
   Loop::TimerId timer_ = 0;
 };
 
-void handle(CallPtr call, Decoded<DeleteRecordsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, const Access& access) {
-  const Parts parts{replicas, view, access};
+void handle(CallPtr call, Decoded<DeleteRecordsRequest> decoded, ReplicaTable& replicas, ViewHolder& view, LogDirectories& directories,
+            const Access& access) {
+  const Parts parts{replicas, view, directories.deletion_hold(), access};
   std::make_shared<Deletion>(parts, std::move(call), std::move(decoded))->run();
 }
 

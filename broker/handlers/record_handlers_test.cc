@@ -655,6 +655,24 @@ TEST_F(RecordHandlersTest, AFetchThatDivergesHasNoAbortedTransactions) {
   EXPECT_NE(read->response.responses[0].partitions[0].aborted_transactions, std::nullopt);
 }
 
+TEST_F(RecordHandlersTest, DeleteRecordsIsRejectedOnlyWhileARestoreIsUnconfirmed) {
+  ASSERT_EQ(produce("orders", Bytes(one_record())), ErrorCode::NONE);
+  using Topic = DeleteRecordsRequest::DeleteRecordsTopic;
+  const std::vector<Topic::DeleteRecordsPartition> partitions{{PartitionIndex(0), Offset(1)}};
+  const std::vector<Topic> topics{{"orders", partitions}};
+  DeleteRecordsRequest request;
+  request.topics = topics;
+  const auto log_start_after = [&](DeletionHold::State state) {
+    broker_->directories->deletion_hold().set(state);
+    CallUnderTest call(cluster_.loop, request, 2);
+    handle_delete_records(*broker_->services, call.take());
+    cluster_.loop.run_ready();
+    return broker_->replicas->find("orders", PartitionIndex(0))->state().log_start;
+  };
+  EXPECT_EQ(log_start_after(DeletionHold::State::unconfirmed), Offset(0));
+  EXPECT_EQ(log_start_after(DeletionHold::State::checking), Offset(1));
+}
+
 TEST_F(RecordHandlersTest, DeleteRecordsRespondsWhenTheFollowerHasDeletedOrAtItsTimeout) {
   ASSERT_EQ(produce("orders", Bytes(one_record())), ErrorCode::NONE);
   lead({BrokerId(1), BrokerId(2)}, LeaderEpoch(1));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/link/link_metrics.h"
+#include "broker/log/log_directories.h"
 #include "broker/replica/replica_table.h"
 #include "protocol/base/log.h"
 
@@ -143,8 +144,9 @@ FetchLane& LinkFetcher::lane_for(const MirroredPartition& partition, const HostP
 
 // Only a source that has just proved to have the mirror's records may delete some.
 void LinkFetcher::follow_start(MirroredPartition& partition) const {
-  const Offset start =
-      link_->options.follows_deletions ? partition.source_start : partition.first_offset;
+  const bool is_held = context_.services().get<LogDirectories>().deletion_hold().is_active();
+  const Offset start = link_->options.follows_deletions && !is_held ? partition.source_start
+                                                                    : partition.first_offset;
   if (start > partition.followed_start && partition.is_wanted &&
       partition.cursor.step() == MirrorCursor::Step::copy)
     partition.followed_start = partition.log.raise_start(start);

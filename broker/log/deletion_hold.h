@@ -30,4 +30,7 @@ class DeletionHold {
   std::atomic<State> state_{State::released};
 };
 
+// The default for a part that runs without LogDirectories, as in a test.
+inline constexpr DeletionHold kNoDeletionHold;
+
 }  // namespace quokka

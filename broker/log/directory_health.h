@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "broker/log/deletion_hold.h"
 #include "broker/log/directory_space.h"
 #include "broker/log/disk_activity.h"
 #include "protocol/base/mutex.h"
@@ -21,6 +22,9 @@ class DirectoryHealth {
   const std::string& path() const { return path_; }
   DirectorySpace& space() { return space_; }
   DiskActivity& activity() { return activity_; }
+  // LogDirectories sets it before any log is loaded.
+  void set_deletion_hold(const DeletionHold& hold) { deletion_hold_ = &hold; }
+  const DeletionHold& deletion_hold() const { return *deletion_hold_; }
   bool hangs() const { return activity_.condition == DiskCondition::hanging; }
   bool offline() const { return offline_.load(std::memory_order_acquire); }
   // The first reason is kept. Logs of the directory refuse appends from now on; LogUpkeep reports it within a second.
@@ -63,6 +67,7 @@ class DirectoryHealth {
   std::atomic<bool> has_high_watermark_change_{false};
   mutable Mutex mutex_;  // a leaf: nothing else is taken or waited for inside
   std::string reason_ GUARDED_BY(mutex_);
+  const DeletionHold* deletion_hold_ = &kNoDeletionHold;
 };
 
 using DirectoryHealthPtr = std::shared_ptr<DirectoryHealth>;

@@ -125,6 +125,9 @@ bool DirectoryUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) 
   LogConfigPtr config;
   {
     MutexLock lock(*log->mutex);
+    // A config that turns tiering off may have waited for the DeletionHold.
+    if (const TierMark& mark = log->log->tiering().mark(); mark.record())
+      log->log->set_config(mark.wanted());
     segments = log->log->local().segments();
     config = log->log->config();
   }

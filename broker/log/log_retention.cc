@@ -18,6 +18,16 @@ bool LogRetention::may_have_unexpired_remote_records(WallTime now) const {
 
 size_t LogRetention::expired_segments(WallTime now) const {
   const auto& list = local_.list();
+  size_t by_start = 0;
+  while (by_start + 1 < list.size() && list[by_start + 1]->base_offset() <= offsets_.log_start())
+    ++by_start;
+  const bool is_held = files_.health()->deletion_hold().is_active();
+  return std::max(by_start, segments_beyond_retention(
+                                is_held ? offsets_.log_start() : offsets_.high_watermark(), now));
+}
+
+size_t LogRetention::segments_beyond_retention(Offset end, WallTime now) const {
+  const auto& list = local_.list();
   const auto end_of = [&](size_t i) {
     return i + 1 < list.size() ? list[i + 1]->base_offset() : local_.end_offset();
   };
@@ -32,25 +42,22 @@ size_t LogRetention::expired_segments(WallTime now) const {
     if (!largest) return now.ms;  // keep a segment that cannot be read
     return *largest >= 0 ? *largest : list[i]->seal()->modified_ms;
   };
-  size_t by_start = 0;
-  while (by_start + 1 < list.size() && end_of(by_start) <= offsets_.log_start()) ++by_start;
   if (!config_->cleanup_delete || (config_->remote_storage_enable && !tier_mark_.is_leading()))
-    return by_start;
+    return 0;
 
   const size_t deletable = local_.active().bytes() == 0 ? list.size() - 1 : list.size();
   size_t by_time = 0;
   if (config_->retention_ms >= 0 && !may_have_unexpired_remote_records(now))
-    while (by_time < deletable && end_of(by_time) <= offsets_.high_watermark() &&
+    while (by_time < deletable && end_of(by_time) <= end &&
            now.ms - last_write(by_time) > config_->retention_ms)
       ++by_time;
   size_t by_size = 0;
   if (config_->retention_bytes >= 0) {
     int64_t above = local_.size_bytes() - config_->retention_bytes;
-    while (by_size < deletable && end_of(by_size) <= offsets_.high_watermark() &&
-           above - bytes_of_segment(by_size) >= 0)
+    while (by_size < deletable && end_of(by_size) <= end && above - bytes_of_segment(by_size) >= 0)
       above -= bytes_of_segment(by_size++);
   }
-  return std::max({by_start, by_time, by_size});
+  return std::max(by_time, by_size);
 }
 
 bool LogRetention::raise_log_start_past_expired(WallTime now) {

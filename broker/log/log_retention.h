@@ -38,7 +38,7 @@ class LogRetention {
   bool raise_log_start_past_expired(WallTime now);
   // Removes the segments below the log start offset and, with cleanup.policy=delete, those beyond
   // retention.ms or retention.bytes. Records at or above the high watermark always stay. The files
-  // are only renamed; the caller removes them.
+  // are only renamed; the caller removes them. The DeletionHold suspends both limits.
   Result<RemovedSegments> apply(WallTime now);
   // For a full disk, on which the log start offset may be impossible to checkpoint. Removes the
   // oldest segment if it is below that offset, even if it is the active one. It fsyncs the
@@ -53,6 +53,8 @@ class LogRetention {
  private:
   // The number of oldest segments that may be removed. The active one counts unless it is empty.
   size_t expired_segments(WallTime now) const;
+  // Counts those that retention.ms or retention.bytes gives up, and that end at or below `end`.
+  size_t segments_beyond_retention(Offset end, WallTime now) const;
   bool may_have_unexpired_remote_records(WallTime now) const;
 
   LogFiles& files_;

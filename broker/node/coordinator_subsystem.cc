@@ -6,6 +6,7 @@
 #include "broker/config/group_config.h"
 #include "broker/config/protocol_version.h"
 #include "broker/control/coordinator_events.h"
+#include "broker/log/log_directories.h"
 #include "broker/peers/controller_channel.h"
 #include "coord/registration/producer_id_block.h"
 #include "protocol/messages/allocate_producer_ids.h"
@@ -133,14 +134,16 @@ CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
               {add_shard_loops(context.ports().loops, shard_loops_), context.pool(), journal_logs_,
                context.view(), group_topic_, context.ports().random,
                topic_znode_reader(context.services().get<ZookeeperSession>(), context.loop()),
-               share_ports(context, end_offsets_)}),
+               share_ports(context, end_offsets_),
+               context.services().get<LogDirectories>().deletion_hold()}),
       marker_sender_(context.loop(), context.streams(), context.view(), marker_settings(context)),
       transactions_(transaction_settings(context.config()),
                     {add_shard_loops(context.ports().loops, shard_loops_),
                      context.pool(),
                      journal_logs_,
                      transaction_topic_,
-                     {producer_ids_, marker_sender_}}),
+                     {producer_ids_, marker_sender_},
+                     context.services().get<LogDirectories>().deletion_hold()}),
       verifier_(verifier_settings(context),
                 {context.loop(), context.streams(), context.view(), transactions_}) {
   context.services().provide(groups_, transactions_, verifier_, producer_ids_);

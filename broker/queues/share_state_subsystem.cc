@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/log/log_directories.h"
 #include "broker/topics/topic_creation.h"
 #include "protocol/base/topic_name.h"
 
@@ -56,9 +57,10 @@ ShareStateSubsystem::ShareStateSubsystem(NodeContext& context)
       journal_logs_(context.services().get<ReplicaTable>(), context.loop()),
       topic_(kShareGroupStateTopic, context.view(),
              coordinator_topic_reader(context.services().get<ZookeeperSession>(), context.loop())),
-      coordinator_(share_state_subsystem::coordinator_settings(context.config()),
-                   {add_shard_loops(context.ports().loops, shard_loops_), context.pool(),
-                    journal_logs_, topic_}),
+      coordinator_(
+          share_state_subsystem::coordinator_settings(context.config()),
+          {add_shard_loops(context.ports().loops, shard_loops_), context.pool(), journal_logs_,
+           topic_, context.services().get<LogDirectories>().deletion_hold()}),
       router_(share_state_subsystem::router_settings(context),
               share_state_subsystem::router_ports(context, coordinator_)) {
   context.services().provide(coordinator_, router_);

@@ -27,7 +27,8 @@ Status ManifestWriter::establish() {
     if (!status) return status;
     // The manifest may have shown that the request is older than the latest config.
     if (const TierFacts facts = tier.facts(); !facts.config->remote_storage_enable) {
-      if (!facts.config->remote_log_delete_on_disable) return {};
+      if (!facts.config->remote_log_delete_on_disable || file_.context().hold().is_active())
+        return {};
       status = retention_.purge(facts);
       if (status) state_ = State::purged;
       has_unfinished_uploads_ = file_.exists();

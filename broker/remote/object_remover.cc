@@ -31,6 +31,10 @@ Status ObjectRemover::sweep(const std::string& folder, Offset from, Offset to) {
 Status ObjectRemover::finish() {
   if (keys_.empty() || !status_) return status_;
   status_ = context_.identity.check();
+  // Callers do not begin during a hold, but a sweep can take minutes.
+  if (status_ && context_.hold().is_active())
+    status_ = Error{ErrorCode::POLICY_VIOLATION,
+                    "deletions are suspended until ZooKeeper's data is known to be current"};
   if (!status_) return status_;
   status_ = context_.store.remove(std::exchange(keys_, {}));
   context_.deletions.count(status_.ok(), std::exchange(bytes_, 0));

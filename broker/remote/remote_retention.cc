@@ -92,6 +92,8 @@ Result<Offset> RemoteRetention::justified_start(const Manifest& manifest, const 
       rest, {config.retention_ms, config.retention_bytes}, local_only_bytes(facts, manifest.end),
       file_.context().loop.wall_now(), file_.pages());
   if (!retained) return retained;
+  if (file_.context().hold().is_active())
+    return std::max(start, std::min(*retained, facts.log_start));
   // The high watermark of a new leader may still be below the end of the remote log.
   return std::max(start, std::min(*retained, facts.high_watermark));
 }
@@ -136,7 +138,8 @@ Status RemoteRetention::expire(const TierFacts& facts) {
   Status status;
   if (facts.conflict == ConfigConflict::none) {
     for (SupersededManifest& old : next.superseded) {
-      if (has_grace_ended(old.since_ms, context.settings.grace, context.loop.wall_now()))
+      if (!context.hold().is_active() &&
+          has_grace_ended(old.since_ms, context.settings.grace, context.loop.wall_now()))
         old.kept_from = old.name.end;
     }
     status = follow_log_start(next, facts);
@@ -162,7 +165,7 @@ Status RemoteRetention::remove_below(Offset start) {
 }
 
 Status RemoteRetention::clean_up(const TierFacts& facts) {
-  if (facts.conflict != ConfigConflict::none) return {};
+  if (facts.conflict != ConfigConflict::none || file_.context().hold().is_active()) return {};
   if (has_expired_ && file_.manifest()->start > Offset(0)) {
     if (Status status = remove_below(file_.manifest()->start); !status) return status;
   }
@@ -174,7 +177,8 @@ Status RemoteRetention::make_room(const TierFacts& facts) {
   const ManifestPtr manifest = file_.manifest();
   const PartitionTier tier(file_.partition());
   Status status = tier.check_leading(file_.epoch());
-  if (!status || facts.conflict != ConfigConflict::none) return status;
+  if (!status || facts.conflict != ConfigConflict::none || file_.context().hold().is_active())
+    return status;
   if (!facts.config->remote_storage_enable)
     return facts.config->remote_log_delete_on_disable && may_purge_without_write(*manifest, facts)
                ? remove_below(manifest->end)

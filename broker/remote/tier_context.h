@@ -66,6 +66,8 @@ struct TierContext {
   // It does not wait, and is called again at every retry. It may be empty.
   std::function<void(const TopicPartition&, LeaderEpoch current, LeaderEpoch above)>
       request_leader_epoch{};
+
+  const DeletionHold& hold() const { return directories.deletion_hold(); }
 };
 
 }  // namespace quokka

@@ -101,8 +101,8 @@ Status TieredPartition::lead(const TierFacts& facts) {
     writer.give_up_claim();
   const Status status = writer.keep_up();
   // After a purge, the description tells tools why the records are gone. A topic that was never
-  // tiered has none. A config that is in conflict must not replace the stored one.
-  if (!writer.is_claimed() || writer.manifest()->sequence == 0 ||
+  // tiered has none. A config that is in conflict or unconfirmed must not replace the stored one.
+  if (!writer.is_claimed() || writer.manifest()->sequence == 0 || context_.hold().is_active() ||
       PartitionTier(*partition_).facts().conflict != ConfigConflict::none)
     return status;
   const Status described = describe_topic();

@@ -411,6 +411,36 @@ TEST_F(TieringTest, DisablingWithoutARecallDropsTheRemoteRecordsOnlyOnRequest) {
   EXPECT_TRUE(keys(".log").empty());
 }
 
+TEST_F(TieringTest, AHoldSuspendsRemoteRetentionButNotUploads) {
+  a.on.directories->deletion_hold().set(DeletionHold::State::unconfirmed);
+  a.configure(&LogConfig::retention_bytes, 0);
+  produce(9);
+  a.settle();
+  EXPECT_EQ(a.facts().local_start, Offset(8));
+  EXPECT_EQ(a.consume().size(), 9U);
+  a.on.directories->deletion_hold().set(DeletionHold::State::released);
+  a.settle();
+  EXPECT_TRUE(keys(".log").empty());
+}
+
+struct HeldPurgeTest : TieringTest, ::testing::WithParamInterface<int64_t> {};
+INSTANTIATE_TEST_SUITE_P(LocalRetentionBytes, HeldPurgeTest, ::testing::Values(0, -1));
+
+TEST_P(HeldPurgeTest, DisablingDeletesNothingUntilTheHoldEnds) {
+  a.configure(&LogConfig::local_retention_bytes, GetParam());
+  produce(9);
+  a.settle();
+  a.on.directories->deletion_hold().set(DeletionHold::State::unconfirmed);
+  a.configure(&LogConfig::remote_log_delete_on_disable, true);
+  a.configure(&LogConfig::remote_storage_enable, false);
+  a.settle();
+  EXPECT_EQ(a.consume().size(), 9U);
+  EXPECT_EQ(keys(".log").size(), 2U);
+  a.on.directories->deletion_hold().set(DeletionHold::State::released);
+  a.settle();
+  EXPECT_TRUE(keys(".log").empty());
+}
+
 TEST_F(TieringTest, AMoveBetweenDisksCopiesOnlyTheLocalRecords) {
   produce(10);
   a.settle();

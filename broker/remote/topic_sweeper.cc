@@ -72,6 +72,7 @@ void TopicSweeper::sweep_next() {
 }
 
 void TopicSweeper::sweep(const TopicId& id, const std::string& topic) {
+  if (context_.hold().is_active()) return sweep_next();
   const std::string folder = remote_layout::topic_folder(topic, id);
   scope_.on_pool(
       pool_, [this, folder] { return remove_topic_folder(context_, folder); },

@@ -16,7 +16,9 @@ TransactionCoordinator::TransactionCoordinator(Settings settings, Ports ports)
 
 void TransactionCoordinator::start() {
   shards_.every(settings_.time_out_check, [](TransactionShard& shard) { shard.on_time_out_check(); });
-  shards_.every(settings_.expiry_check, [](TransactionShard& shard) { shard.on_expiry_check(); });
+  shards_.every(settings_.expiry_check, [this](TransactionShard& shard) {
+    if (!ports_.hold.is_active()) shard.on_expiry_check();
+  });
 }
 
 void TransactionCoordinator::init(InitTransactions init, TransactionShard::Done done) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/journal/coordinator_shards.h"
+#include "broker/log/deletion_hold.h"
 #include "broker/txn/transaction_shard.h"
 
 namespace quokka {
@@ -29,6 +30,7 @@ class TransactionCoordinator {
     JournalLogs& logs;
     CoordinatorTopic& topic;  // __transaction_state
     TransactionShard::Surroundings surroundings;
+    const DeletionHold& hold = kNoDeletionHold;
   };
 
   TransactionCoordinator(Settings settings, Ports ports);

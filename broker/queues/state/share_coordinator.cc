@@ -37,7 +37,9 @@ ShareCoordinator::ShareCoordinator(Settings settings, Ports ports)
 void ShareCoordinator::start() {
   shards_.every(settings_.core.idle_snapshot_interval,
                 [](ShareStateShard& shard) { shard.snapshot_idle_keys(); });
-  shards_.every(settings_.prune_interval, [](ShareStateShard& shard) { shard.prune(); });
+  shards_.every(settings_.prune_interval, [this](ShareStateShard& shard) {
+    if (!ports_.hold.is_active()) shard.prune();
+  });
 }
 
 void ShareCoordinator::run(PartitionIndex partition, Operation operation,

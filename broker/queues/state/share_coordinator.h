@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/log/deletion_hold.h"
 #include "broker/queues/state/share_state_shard.h"
 
 namespace quokka {
@@ -31,6 +32,7 @@ class ShareCoordinator {
     Pool& pool;
     JournalLogs& logs;
     CoordinatorTopic& topic;
+    const DeletionHold& hold = kNoDeletionHold;
   };
   using Operation = std::shared_ptr<const ShareStateOperation>;
 
