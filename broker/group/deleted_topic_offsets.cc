@@ -96,6 +96,14 @@ void DeletedTopicOffsets::check_later() {
   if (!timer_.is_pending()) timer_.call_after(pause_.next_delay(), [this] { check(); });
 }
 
+std::map<std::string, GroupOffsets::Removable> DeletedTopicOffsets::removable() const {
+  const ClusterViewPtr view = view_.get();
+  const auto test = [&](const TopicPartition& partition, const OffsetRecord& record) {
+    return is_suspect(*view, partition.topic, record.topic_id);
+  };
+  return offsets_.removable(test, now());
+}
+
 std::set<std::string> DeletedTopicOffsets::suspect_topics(
     const std::vector<FetchedOffset>& fetched) const {
   const ClusterViewPtr view = view_.get();

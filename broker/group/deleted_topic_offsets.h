@@ -10,6 +10,7 @@
 // topic may come back.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,6 +39,8 @@ class DeletedTopicOffsets {
   // Looks for suspect offsets in all groups. It does nothing unless the shard is active.
   void check_all();
 
+  // The groups with suspect, obsolete or expired offsets.
+  std::map<std::string, GroupOffsets::Removable> removable() const;
   // The topics of the suspect offsets among `fetched`.
   std::set<std::string> suspect_topics(const std::vector<FetchedOffset>& fetched) const;
   // Asks ZooKeeper about the topics and marks their obsolete offsets. `done` gets false if the

@@ -136,7 +136,9 @@ TEST_F(DeletedTopicOffsetsTest, AnOffsetSurvivesIfItsTopicComesBackDuringAHold) 
   delete_topic();
   znode_ = TopicZnode();
   EXPECT_EQ(offset_after_check(), 60);
+  EXPECT_TRUE(deleted_.removable()["g"].topics.contains("t"));
   put_in_view("t", kOld);
+  EXPECT_TRUE(deleted_.removable()["g"].topics.empty());
   hold_.set(DeletionHold::State::released);
   EXPECT_EQ(offset_after_check(), 60);
   EXPECT_EQ(tombstones(), 0u);

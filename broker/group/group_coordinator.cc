@@ -44,6 +44,20 @@ void GroupCoordinator::stop(Task done) {
   shards_.stop(std::move(done));
 }
 
+void GroupCoordinator::held_deletions(Function<void(GroupShard::HeldDeletions)> done) {
+  struct Gathered {
+    Mutex mutex;  // The last callback runs alone, and needs no lock.
+    GroupShard::HeldDeletions all;
+  };
+  const auto gathered = std::make_shared<Gathered>();
+  const auto gather = [gathered](GroupShard& shard) {
+    GroupShard::HeldDeletions held = shard.held_deletions();
+    const MutexLock lock(gathered->mutex);
+    gathered->all.merge(held);
+  };
+  shards_.on_every(gather, [gathered, done = std::move(done)]() mutable { done(std::move(gathered->all)); });
+}
+
 // --- Leadership
 
 void GroupCoordinator::lead(PartitionIndex partition, LeaderEpoch epoch) { shards_.lead(partition, epoch); }

@@ -75,6 +75,7 @@ class GroupCoordinator {
   // All groups that this broker coordinates. COORDINATOR_LOAD_IN_PROGRESS if a shard is being loaded.
   void list(Function<void(ErrorCode, std::vector<GroupOverview>)> done);
   void loads(Function<void(CoordinatorLoads)> done) { shards_.loads(std::move(done)); }
+  void held_deletions(Function<void(GroupShard::HeldDeletions)> done);
   void delete_group(std::string group, Function<void(ErrorCode)> done);
   void delete_offsets(std::string group, std::vector<TopicPartition> partitions, Function<void(GroupShard::Deleted)> done);
 

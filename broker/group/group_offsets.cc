@@ -248,6 +248,18 @@ GroupOffsets::Obsolete GroupOffsets::remove_obsolete(GroupTime now) {
   return obsolete;
 }
 
+std::map<std::string, GroupOffsets::Removable> GroupOffsets::removable(const Test& test, GroupTime now) const {
+  std::map<std::string, Removable> found;
+  for (const auto& [id, group] : groups_.all()) {
+    Removable each{group.expired_offsets(now, settings_.offset_retention_ms).size(), {}};
+    for_each_offset_of(group, [&](const TopicPartition& partition, const Group::Offset& offset) {
+      if (offset.is_obsolete || test(partition, offset.record)) each.topics.insert(partition.topic);
+    });
+    if (each.expired > 0 || !each.topics.empty()) found.emplace(id, std::move(each));
+  }
+  return found;
+}
+
 // --- The log
 
 void GroupOffsets::apply(Group& group, const TopicPartition& partition, Group::Offset offset, ProducerId transaction) {

@@ -56,6 +56,12 @@ class GroupOffsets {
     GroupEffects effects;
   };
   Obsolete remove_obsolete(GroupTime now);
+  struct Removable {
+    size_t expired = 0;
+    std::set<std::string> topics;  // of the offsets that are obsolete or pass the test
+  };
+  // By group id. It omits the groups that would lose nothing.
+  std::map<std::string, Removable> removable(const Test& test, GroupTime now) const;
 
   // --- Records that are in the log, in its order. `transaction` is the producer whose open transaction the record belongs to, or -1.
   void apply(Group& group, const TopicPartition& partition, Group::Offset offset, ProducerId transaction);

@@ -6,6 +6,7 @@
 #include "broker/group/group_records.h"
 #include "broker/queues/groups/share_records.h"
 #include "broker/journal/coordinator_shards.h"
+#include "coord/causes/problem.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -201,6 +202,27 @@ void GroupShard::on_retention() {
   if (journal_.phase() == Journal::Phase::active && !hold_.is_active()) perform(core_.on_retention(now()));
   deleted_topics_.check_all();
   shares_.check_topics();
+}
+
+GroupShard::HeldDeletions GroupShard::held_deletions() const {
+  HeldDeletions held;
+  if (journal_.phase() != Journal::Phase::active || topics_.revision() == 0) return held;
+  for (const auto& [id, removable] : deleted_topics_.removable()) {
+    std::vector<std::string> losses;
+    if (removable.expired > 0) losses.push_back(std::to_string(removable.expired) + " expired offsets");
+    if (!removable.topics.empty())
+      losses.push_back("the offsets of topics that are missing or have another id: " + list_text({removable.topics.begin(), removable.topics.end()}));
+    held[id] = list_text(losses);
+  }
+  const std::map<TopicId, std::string> missing = shares_.missing_topics();
+  for (const auto& [id, group] : shares_.groups()) {
+    std::vector<std::string> topics;
+    for (const auto& [topic_id, topic] : group.state.topics) {
+      if (missing.contains(topic_id)) topics.push_back(topic.name);
+    }
+    if (!topics.empty()) held.emplace(id, "the share state of topics that are missing or have another id: " + list_text(topics));
+  }
+  return held;
 }
 
 // --- What the core decided

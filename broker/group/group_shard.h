@@ -61,6 +61,9 @@ class GroupShard final : public JournalState {
   void on_partitions_deleted(const std::vector<TopicPartition>& partitions);
   void on_topics_replaced();
   void on_retention();
+  // Describes, by group id, the offsets or the share state that would be deleted without the DeletionHold.
+  using HeldDeletions = std::map<std::string, std::string>;
+  HeldDeletions held_deletions() const;
 
   // --- JournalState
   void apply(const JournalRecord& record) override;

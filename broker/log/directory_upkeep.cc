@@ -131,13 +131,7 @@ bool DirectoryUpkeep::raise_log_start(const PartitionLogPtr& log, WallTime now) 
     segments = log->log->local().segments();
     config = log->log->config();
   }
-  // Time-based retention needs the timestamps of old segments. Reading them may block, so they are
-  // loaded here, without the lock, for the segments that retention will examine.
-  for (const SegmentPtr& segment : *segments) {
-    if (!segment->sealed() || !config->cleanup_delete || config->retention_ms < 0) break;
-    const auto largest = segment->largest_timestamp();
-    if (!largest || (*largest >= 0 && now.ms - *largest <= config->retention_ms)) break;
-  }
+  LogRetention::load_timestamps(*segments, *config, now);
   MutexLock lock(*log->mutex);
   // As in Kafka, DeleteRecords leaves the active segment, unless its space is needed.
   if (is_full()) (void)log->log->retention().roll_if_unreadable(now);

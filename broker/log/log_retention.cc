@@ -60,6 +60,28 @@ size_t LogRetention::segments_beyond_retention(Offset end, WallTime now) const {
   return std::max(by_time, by_size);
 }
 
+void LogRetention::load_timestamps(const SegmentList& segments, const LogConfig& config,
+                                   WallTime now) {
+  for (const SegmentPtr& segment : segments) {
+    if (!segment->sealed() || !config.cleanup_delete || config.retention_ms < 0) break;
+    const auto largest = segment->largest_timestamp();
+    if (!largest || (*largest >= 0 && now.ms - *largest <= config.retention_ms)) break;
+  }
+}
+
+ExpiredRecords LogRetention::preview(WallTime now) const {
+  ExpiredRecords expired;
+  const auto& list = local_.list();
+  const size_t count = segments_beyond_retention(local_.end_offset(), now);
+  for (size_t i = 0; i < count; ++i) {
+    const bool is_active = i + 1 == list.size();
+    const Offset end = is_active ? local_.end_offset() : list[i + 1]->base_offset();
+    expired.add({end - std::max(list[i]->base_offset(), offsets_.log_start()),
+                 is_active ? local_.active().bytes() : list[i]->seal()->bytes, config_});
+  }
+  return expired;
+}
+
 bool LogRetention::raise_log_start_past_expired(WallTime now) {
   const size_t count = files_.fenced() || compaction_.replacing() ? 0 : expired_segments(now);
   if (count == 0) return false;

@@ -13,6 +13,17 @@
 
 namespace quokka {
 
+// The records that `config` would delete without the DeletionHold.
+struct ExpiredRecords {
+  int64_t records = 0;
+  int64_t bytes = 0;
+  LogConfigPtr config{};
+
+  void add(const ExpiredRecords& more) {
+    if (more.records > 0) *this = {records + more.records, bytes + more.bytes, more.config};
+  }
+};
+
 // Decides which segments have expired, raises the log start offset and takes the segments out of
 // the log. Log owns it. LogUpkeep calls it periodically on a pool thread, and the replica calls
 // raise_log_start(). All calls need the partition lock.
@@ -28,6 +39,12 @@ class LogRetention {
         compaction_(compaction),
         tier_mark_(tier_mark),
         config_(config) {}
+
+  // Time-based retention needs the timestamps of old segments. Reading them may block, so callers
+  // load them first, without the lock.
+  static void load_timestamps(const SegmentList& segments, const LogConfig& config, WallTime now);
+  // It ignores the high watermark, which may rise before the hold ends.
+  ExpiredRecords preview(WallTime now) const;
 
   // Serves DeleteRecords, and lets a follower adopt the leader's log start offset. Fails with
   // OFFSET_OUT_OF_RANGE above the high watermark. The next apply() removes the segments.

@@ -8,6 +8,7 @@
 #include "broker/control/coordinator_events.h"
 #include "broker/log/log_directories.h"
 #include "broker/peers/controller_channel.h"
+#include "broker/recovery/pending_deletions.h"
 #include "coord/registration/producer_id_block.h"
 #include "protocol/messages/allocate_producer_ids.h"
 
@@ -181,6 +182,15 @@ void CoordinatorSubsystem::reconfigure(const BrokerConfig& config) {
 void CoordinatorSubsystem::on_replicas_offline(const std::vector<TopicPartition>& partitions) {
   for (const TopicPartition& each : partitions)
     tell_coordinators_of_stop(groups_, transactions_, each.topic, each.partition, LeaderEpoch(-1));
+}
+
+void CoordinatorSubsystem::find_problems(const Question& question, Function<void(Problems)> done) {
+  const DeletionHold& hold = context_.services().get<LogDirectories>().deletion_hold();
+  if (!question.is_about_everything() || !hold.awaits_confirmation()) return done({});
+  groups_.held_deletions([self = context_.self(),
+                          done = std::move(done)](const GroupShard::HeldDeletions& held) mutable {
+    done(pending_group_deletions(held, self));
+  });
 }
 
 // Members that wait for a rebalance must be sent to the next coordinator before their connections

@@ -27,6 +27,7 @@ class CoordinatorSubsystem final : public Subsystem {
   void tick() override;
   void reconfigure(const BrokerConfig& config) override;
   void on_replicas_offline(const std::vector<TopicPartition>& partitions) override;
+  void find_problems(const Question& question, Function<void(Problems)> done) override;
   void drain(Task done) override;
 
  private:

@@ -25,6 +25,7 @@ class ManifestWriter {
   // Makes the next uploads begin at `offset`, whose listed objects are missing. The local log must
   // have the records from there on.
   Status upload_again_from(Offset offset);
+  Result<ExpiredRecords> preview(const TierFacts& facts) { return retention_.preview(facts); }
   // Somebody else has changed the manifest.
   void give_up_claim() { state_ = State::unclaimed; }
 

@@ -158,6 +158,30 @@ Status RemoteRetention::expire(const TierFacts& facts) {
   return file_.partition().raise_log_start(file_.epoch(), after.start);
 }
 
+Result<ExpiredRecords> RemoteRetention::preview(const TierFacts& facts) {
+  const ManifestPtr manifest = file_.manifest();
+  if (!manifest || facts.conflict != ConfigConflict::none) return ExpiredRecords();
+  const PartitionLog& shared = *file_.partition().log();
+  const LogConfigPtr config = [&shared] {
+    const StateLock lock(*shared.mutex);
+    return shared.log->tiering().mark().wanted();
+  }();
+  if (!config->remote_storage_enable) {
+    if (!config->remote_log_delete_on_disable || config->quokka_remote_recall)
+      return ExpiredRecords();
+    return ExpiredRecords{manifest->end - manifest->start, manifest->bytes(), config};
+  }
+  if (!config->cleanup_delete) return ExpiredRecords();
+  const Result<Offset> start = manifest_rules::retained_start(
+      *manifest, {config->retention_ms, config->retention_bytes},
+      local_only_bytes(facts, manifest->end), file_.context().loop.wall_now(), file_.pages());
+  if (!start) return start.error();
+  Manifest rest = *manifest;
+  if (const Status status = manifest_edits::set_start(rest, *start, file_.pages()); !status)
+    return status.error();
+  return ExpiredRecords{*start - manifest->start, manifest->bytes() - rest.bytes(), config};
+}
+
 Status RemoteRetention::remove_below(Offset start) {
   return ObjectRemover(file_.context(),
                        {.manifest = file_.manifest().get(), .unwritten_start = start})

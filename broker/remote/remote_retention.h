@@ -21,6 +21,8 @@ class RemoteRetention {
   Status make_room(const TierFacts& facts);
   // Serves remote.log.delete.on.disable. An empty manifest stays, because it fences former leaders.
   Status purge(const TierFacts& facts);
+  // The records that expire() or purge() would delete without the DeletionHold.
+  Result<ExpiredRecords> preview(const TierFacts& facts);
 
   // Raises the start of `next` to the log start offset. Nothing proves why that has risen unless
   // this replica has served the DeleteRecords request, so other records get a grace period.

@@ -39,6 +39,7 @@ void TierScheduler::poll() {
       slots_.erase(partition.name());
     } else if (slot->due <= context_.loop.now() || slot->config != partition.config() ||
                slot->leader_epoch != partition.leader_epoch() ||
+               slot->was_unconfirmed != context_.hold().awaits_confirmation() ||
                (!slot->had_store && monitor_.is_usable())) {
       start_upkeep(slot);
     }
@@ -48,6 +49,7 @@ void TierScheduler::poll() {
 void TierScheduler::start_upkeep(const SlotPtr& slot) {
   slot->leader_epoch = slot->tiered->partition()->leader_epoch();
   slot->config = slot->tiered->partition()->config();
+  slot->was_unconfirmed = context_.hold().awaits_confirmation();
   slot->is_running = true;
   ++tasks_;
   ports_.upkeep.run([this, slot] {
@@ -135,6 +137,13 @@ std::vector<PartitionPtr> TierScheduler::overdue_leaders() const {
     if (PartitionTier(*partition).is_overdue()) overdue.push_back(partition);
   }
   return overdue;
+}
+
+std::map<std::string, ExpiredRecords> TierScheduler::held_records() const {
+  std::map<std::string, ExpiredRecords> topics;
+  for (const SlotPtr& slot : all_slots())
+    topics[slot->tiered->partition()->name().topic].add(slot->tiered->held_records());
+  return topics;
 }
 
 std::optional<Error> TierScheduler::topic_deletion_error() const {

@@ -34,6 +34,8 @@ class TierScheduler final : public TieringStatus {
 
   // The deferred leaders that have waited long enough for the store.
   std::vector<PartitionPtr> overdue_leaders() const;
+  // The sums of TieredPartition::held_records() by topic.
+  std::map<std::string, ExpiredRecords> held_records() const;
   // Returns nullptr until a poll has seen the replica.
   TieredPartitionPtr tiered(const Partition& partition) const;
 
@@ -56,6 +58,7 @@ class TierScheduler final : public TieringStatus {
     LeaderEpoch leader_epoch;
     LogConfigPtr config;
     bool had_store = false;
+    bool was_unconfirmed = false;
   };
   using SlotPtr = std::shared_ptr<Slot>;
 

@@ -65,7 +65,25 @@ Status TieredPartition::keep_up_with_store(const TierFacts& facts) {
   // Neither a full store nor objects that cannot be deleted must fill the local disk.
   const bool may_delete = led || led.code() == kStoreFull || (writer_ && writer_->is_claimed());
   const Status deleted = may_delete ? delete_local_segments() : led;
-  return led ? deleted : led;
+  const Status counted = count_held_records();
+  if (!led) return led;
+  return deleted ? counted : deleted;
+}
+
+// The count may read pages of the manifest, so a diagnosis cannot wait for it.
+Status TieredPartition::count_held_records() {
+  Result<ExpiredRecords> held = ExpiredRecords();
+  if (writer_ && context_.hold().awaits_confirmation())
+    held = writer_->preview(PartitionTier(*partition_).facts());
+  if (!held) return held.error();
+  const MutexLock lock(mutex_);
+  held_records_ = *std::move(held);
+  return {};
+}
+
+ExpiredRecords TieredPartition::held_records() const {
+  const MutexLock lock(mutex_);
+  return held_records_;
 }
 
 ManifestWriter& TieredPartition::writer_for(const TierFacts& facts) {

@@ -44,6 +44,8 @@ class TieredPartition {
   Offset readable_end(const Manifest& manifest) const;
   void on_read_failed(const Error& error);
   PartitionTiering status() const;
+  // The remote records that the confirmation of a restore would delete, as of the last keep_up().
+  ExpiredRecords held_records() const;
 
  private:
   Status keep_up_with_store(const TierFacts& facts);
@@ -51,6 +53,7 @@ class TieredPartition {
   Status lead(const TierFacts& facts);
   ManifestWriter& writer_for(const TierFacts& facts);
   Status describe_topic();
+  Status count_held_records();
   Status delete_local_segments();
   std::optional<int64_t> next_transfer(const TierFacts& facts) const;
   void drop_stale_writer(const TierFacts& facts);
@@ -72,6 +75,7 @@ class TieredPartition {
   MonoTime read_failed_at_ GUARDED_BY(mutex_);
   std::optional<MonoTime> refreshed_at_ GUARDED_BY(mutex_);
   WallTime copying_since_ GUARDED_BY(mutex_);
+  ExpiredRecords held_records_ GUARDED_BY(mutex_);
 };
 
 using TieredPartitionPtr = std::shared_ptr<TieredPartition>;

@@ -418,6 +418,7 @@ TEST_F(TieringTest, AHoldSuspendsRemoteRetentionButNotUploads) {
   a.settle();
   EXPECT_EQ(a.facts().local_start, Offset(8));
   EXPECT_EQ(a.consume().size(), 9U);
+  EXPECT_EQ(a.tiered().held_records().bytes, 8 * kBatchBytes);
   a.on.directories->deletion_hold().set(DeletionHold::State::released);
   a.settle();
   EXPECT_TRUE(keys(".log").empty());
@@ -436,6 +437,7 @@ TEST_P(HeldPurgeTest, DisablingDeletesNothingUntilTheHoldEnds) {
   a.settle();
   EXPECT_EQ(a.consume().size(), 9U);
   EXPECT_EQ(keys(".log").size(), 2U);
+  EXPECT_EQ(a.tiered().held_records().records, 8);
   a.on.directories->deletion_hold().set(DeletionHold::State::released);
   a.settle();
   EXPECT_TRUE(keys(".log").empty());

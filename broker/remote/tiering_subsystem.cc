@@ -5,6 +5,7 @@
 #include "broker/config/topic_settings.h"
 #include "broker/fetch/fetch_reader.h"
 #include "broker/peers/leader_epoch_requester.h"
+#include "broker/recovery/pending_deletions.h"
 #include "broker/remote/diagnosis/tiering_metrics.h"
 #include "broker/remote/recall_guard.h"
 #include "broker/remote/remote_timestamps.h"
@@ -153,6 +154,21 @@ void TieringSubsystem::poll() {
   parts_->source->drop_idle();
   const Duration delay{parts_->context.settings.interval.us / 4};
   polling_.call_after(std::clamp(delay, kPollIntervalMin, kPollIntervalMax), [this] { poll(); });
+}
+
+void TieringSubsystem::find_problems(const Question& question, Function<void(Problems)> done) {
+  if (!parts_ || !question.is_about_everything() || !parts_->context.hold().awaits_confirmation())
+    return diagnosis_.explain(question, std::move(done));
+  std::vector<std::string> deleted;
+  if (context_.view().get()->controller() == context_.self())
+    deleted = parts_->sweeper.held_topics();
+  Problems pending =
+      pending_remote_deletions(parts_->scheduler.held_records(), deleted, context_.self());
+  auto add = [pending = std::move(pending), done = std::move(done)](Problems found) mutable {
+    found.insert(found.end(), pending.begin(), pending.end());
+    done(std::move(found));
+  };
+  diagnosis_.explain(question, std::move(add));
 }
 
 void TieringSubsystem::reconfigure(const BrokerConfig& config) {

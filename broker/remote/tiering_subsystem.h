@@ -21,9 +21,7 @@ class TieringSubsystem final : public Subsystem {
   void prepare(StepDone done) override;
   void start() override;
   void tick() override { diagnosis_.tick(); }
-  void find_problems(const Question& question, Function<void(Problems)> done) override {
-    diagnosis_.explain(question, std::move(done));
-  }
+  void find_problems(const Question& question, Function<void(Problems)> done) override;
   void reconfigure(const BrokerConfig& config) override;
   void stop(Task done) override;
 

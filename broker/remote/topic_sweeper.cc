@@ -36,7 +36,9 @@ Status remove_topic_folder(TierContext& context, const std::string& root) {
 }  // namespace
 
 void TopicSweeper::poll() {
-  if (is_busy_ || context_.loop.now() < due_) return;
+  const bool is_unconfirmed = context_.hold().awaits_confirmation();
+  if (is_busy_ || (context_.loop.now() < due_ && is_unconfirmed == was_unconfirmed_)) return;
+  was_unconfirmed_ = is_unconfirmed;
   is_busy_ = true;
   const auto on_listed = [this](ZkOutcome, const std::vector<std::string>& children,
                                 const ZnodeStat&) {
@@ -59,6 +61,7 @@ void TopicSweeper::sweep_next() {
   if (queue_.empty()) {
     is_busy_ = false;
     error_ = std::exchange(round_error_, std::nullopt);
+    held_ = std::exchange(round_held_, {});
     due_ = context_.loop.now() + context_.settings.interval;
     return;
   }
@@ -72,7 +75,10 @@ void TopicSweeper::sweep_next() {
 }
 
 void TopicSweeper::sweep(const TopicId& id, const std::string& topic) {
-  if (context_.hold().is_active()) return sweep_next();
+  if (context_.hold().is_active()) {
+    round_held_.push_back(topic);
+    return sweep_next();
+  }
   const std::string folder = remote_layout::topic_folder(topic, id);
   scope_.on_pool(
       pool_, [this, folder] { return remove_topic_folder(context_, folder); },

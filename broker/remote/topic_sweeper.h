@@ -4,6 +4,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "broker/remote/tier_context.h"
 #include "coord/session/zookeeper_session.h"
@@ -25,6 +26,8 @@ class TopicSweeper {
   void stop() { scope_.close(); }
   // The first failure of the last complete round.
   const std::optional<Error>& error() const { return error_; }
+  // The topics that the last complete round skipped because of the DeletionHold.
+  const std::vector<std::string>& held_topics() const { return held_; }
 
  private:
   static constexpr int kIntervalsBetweenSweeps = 10;
@@ -39,8 +42,10 @@ class TopicSweeper {
   ViewHolder& view_;
   Scope scope_{context_.loop};
   bool is_busy_ = false;
+  bool was_unconfirmed_ = false;  // when the last round began
   MonoTime due_;
   std::optional<Error> error_, round_error_;
+  std::vector<std::string> held_, round_held_;
   std::deque<TopicId> queue_;
   std::map<TopicId, int> intervals_since_sweep_;
 };

@@ -39,6 +39,7 @@ class ShareGroupShard {
 
   bool has(const std::string& group) const;
   const std::map<std::string, ShareGroup>& groups() const { return core_.groups(); }
+  std::map<TopicId, std::string> missing_topics() const { return core_.missing_topics(); }
 
   // --- Requests, only while the journal is active. `done` is called once, perhaps before the
   // method returns.
