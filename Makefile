@@ -267,8 +267,8 @@ $(INLINE_CODE) $(TEST_INLINE_CODE): %.o: %.h.gch
 	@$(WITH_HUGE_PAGES) $(COMPILER) -O0 $(if $(filter release debug,$(VARIANT)),-g0) $(OPTIMIZATION) -w -Qunused-arguments \
 	  -ffunction-sections -fdata-sections -c $< -o $@
 # These folders use most of the broker's large classes, and get a second layer of precompiled headers.
-BROKER_LAYER := $(addprefix broker/,balance dashboard failover fetch group/diagnosis handlers insight journal link node \
-  peers queues queues/dead_letters queues/delivery queues/diagnosis queues/handlers recovery remote) \
+BROKER_LAYER := $(addprefix broker/,balance dashboard failover fetch group/diagnosis handlers handlers/share insight journal \
+  link node peers queues queues/dead_letters queues/delivery queues/diagnosis recovery remote) \
   $(addprefix integration-tests/,operator simulation simulation/link)
 $(OUT)/%.broker.gch: scripts/dev/precompiled_broker.h $(OUT)/%.h.gch
 	@echo "c++   $<"

@@ -12,10 +12,26 @@ from unittest import mock
 import check_classes
 import check_report
 import run_tests
+import tidy
 
 RUNNER = pathlib.Path(__file__).with_name("run_tests.py")
 CLANG_TIDY = pathlib.Path(__file__).resolve().with_name("run_clang_tidy.py")
 PASS = "echo '[ RUN      ] A.B'; echo '[       OK ] A.B (1 ms)'\n"
+
+
+class FolderCyclesTest(unittest.TestCase):
+    def offenders(self, includes: dict[str, str]) -> set[str]:
+        tree = mock.Mock(includes={file: [(1, target)] for file, target in includes.items()})
+        tidy.check_folder_cycles(tree)
+        return {call.args[0] for call in tree.say.call_args_list}
+
+    def test_names_each_include_of_a_cycle_through_subfolders(self) -> None:
+        includes = {"x/a/1.h": "x/b/c/2.h", "x/b/d/3.h": "x/e/4.h", "x/e/5.h": "x/a/6.h"}
+        self.assertEqual(self.offenders(includes), set(includes))
+
+    def test_exempts_tests_and_a_folders_own_subfolders(self) -> None:
+        self.assertFalse(self.offenders({"a/1.h": "b/2.h", "b/3_test.cc": "a/1.h"}))
+        self.assertFalse(self.offenders({"a/1.cc": "a/b/2.h", "a/b/2.h": "a/1.h"}))
 
 
 class RunTestsTest(unittest.TestCase):

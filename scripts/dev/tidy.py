@@ -4,6 +4,7 @@ Prints one line for each offence, `file:line: what, and what to do`, and their n
 """
 
 import functools
+import graphlib
 import os
 import re
 import subprocess
@@ -46,10 +47,10 @@ INCLUDES = {
     "broker/replica": BROKER_REPLICA,
     "broker/journal": BROKER_REPLICA + ["broker/replica"],
     "broker/queues/state": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
-    "broker/queues/groups": BROKER_REPLICA + ["broker/replica", "broker/journal", "broker/group/consumer", "broker/queues/state"],
+    "broker/queues/groups": BROKER_REPLICA + ["broker/replica", "broker/journal", "broker/queues/state"],
     "broker/queues/delivery": QUEUE_DELIVERY,
     "broker/queues/dead_letters": QUEUE_DELIVERY + ["broker/queues/delivery"],
-    "broker/queues": QUEUE_DELIVERY + ["broker/journal", "broker/group", "broker/handlers", "broker/quota", "broker/topics"],
+    "broker/queues": QUEUE_DELIVERY + ["broker/journal", "broker/quota", "broker/topics"],
     "broker/group": BROKER_REPLICA + ["broker/replica", "broker/journal", "broker/queues/groups", "broker/queues/state"],
     "broker/txn": BROKER_REPLICA + ["broker/replica", "broker/peers", "broker/journal"],
     "broker/fetch": BROKER_REPLICA + ["broker/replica", "broker/quota"],
@@ -59,7 +60,7 @@ INCLUDES = {
     "broker/control": BROKER_REPLICA + ["broker/security", "broker/subsystem", "broker/replica", "broker/group", "broker/txn", "broker/queues/state"],
 
     "broker/subsystem": BROKER_REPLICA + ["broker/peers", "broker/security"],
-    "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues/state", "broker/queues/groups"],
+    "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues/state", "broker/queues/groups", "broker/queues/delivery"],
     "broker/remote": BROKER_REPLICA + ["broker/recovery", "broker/subsystem", "broker/replica", "broker/peers", "broker/fetch"],
     "broker/failover": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/control"],
     "broker/balance": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/quota"],
@@ -289,6 +290,25 @@ def check_cycles(tree):
         visit(file)
 
 
+def check_folder_cycles(tree: Tree) -> None:
+    """Checks sibling folders at every depth. Each counts together with its subfolders."""
+    edges: dict[str, dict[str, tuple[str, int]]] = {}
+    for file, includes in tree.includes.items():
+        if is_test(file):
+            continue
+        for number, target in includes:
+            ours, theirs = folder_of(file).split("/"), folder_of(target).split("/")
+            depth = len(os.path.commonprefix([ours, theirs])) + 1
+            if depth <= min(len(ours), len(theirs)):
+                edges.setdefault("/".join(ours[:depth]), {})["/".join(theirs[:depth])] = (file, number)
+    try:
+        graphlib.TopologicalSorter(edges).prepare()
+    except graphlib.CycleError as error:
+        cycle = error.args[1][::-1]
+        for index, folder in enumerate(cycle[:-1]):
+            tree.say(*edges[folder][cycle[index + 1]], "a cycle of folders: " + " -> ".join(cycle))
+
+
 def check_features(tree: Tree) -> None:
     for file, includes in tree.includes.items():
         if not file.startswith(WITHOUT_FEATURES) or is_test(file):
@@ -334,6 +354,7 @@ def main():
         if file.endswith(CODE):
             check_code(tree, file, lines)
     check_cycles(tree)
+    check_folder_cycles(tree)
     check_features(tree)
     check_scripts(tree)
     for offence in tree.offences:

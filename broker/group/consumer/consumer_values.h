@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/group/consumer/pattern_match.h"
+#include "broker/journal/group_membership.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
@@ -19,37 +20,12 @@
 
 namespace quokka {
 
-// Special member epochs: the member joins, leaves, or leaves for a while (a static member, whose partitions are kept for it).
-inline constexpr int32_t kJoinEpoch = 0, kLeaveEpoch = -1, kStaticLeaveEpoch = -2;
-
 // An assignment strategy that a classic member supports, with what it tells the leader for it. A member lists them by preference.
 struct GroupProtocol {
   std::string name;
   std::string metadata;
 
   bool operator==(const GroupProtocol&) const = default;
-};
-
-// No entry is empty.
-using AssignedPartitions = std::map<TopicId, std::set<PartitionIndex>>;
-
-struct TopicFacts {
-  TopicId id;
-  int32_t partitions = 0;
-
-  bool operator==(const TopicFacts&) const = default;
-};
-
-// Tells the coordinator which topics exist, by this broker's latest cluster metadata.
-class GroupTopics {
- public:
-  virtual std::optional<TopicFacts> find(const std::string& topic) const = 0;  // nullopt if it does not exist
-  virtual LeaderEpoch leader_epoch(const TopicPartition& partition) const = 0;  // -1 if unknown
-  // Changes whenever topics may have changed. 0: the metadata has not arrived yet, and find() must not be used.
-  virtual uint64_t revision() const = 0;
-
- protected:
-  ~GroupTopics() = default;
 };
 
 // --- Records. The number beside each kind is the version of its key. Without a value it is a tombstone.
@@ -95,8 +71,6 @@ struct ConsumerAssignment {
 
   bool operator==(const ConsumerAssignment&) const = default;
 };
-
-using SubscribedTopics = std::map<std::string, TopicFacts>;  // only topics that exist
 
 struct GroupEpochRecord {  // 3
   std::optional<int32_t> value;

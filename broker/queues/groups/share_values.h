@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "broker/group/consumer/consumer_values.h"
+#include "broker/journal/group_membership.h"
 #include "protocol/base/result.h"
 #include "protocol/base/time.h"
 
