@@ -189,5 +189,24 @@ TEST_F(ShareGroupHandlersTest, ADeletedTopicLosesItsState) {
   EXPECT_TRUE(store_.states.empty());
 }
 
+TEST_F(ShareGroupHandlersTest, AHoldKeepsAndReportsTheStateOfADeletedTopic) {
+  alter("g", 10);
+  broker_.directories->deletion_hold().set(DeletionHold::State::unconfirmed);
+  const std::vector<std::string_view> names{"t"};
+  DeleteTopicsRequest request;
+  request.topic_names = names;
+  request.timeout_ms = 10000;
+  broker_.ask<DeleteTopicsResponse>(handle_delete_topics, request, 5);
+  broker_.groups->on_topics_replaced();
+  GroupShard::HeldDeletions held;
+  broker_.groups->held_deletions([&](GroupShard::HeldDeletions all) { held = std::move(all); });
+  cluster_.loop.advance(Duration::seconds(6));
+  EXPECT_EQ(store_.states.size(), 1U);
+  EXPECT_TRUE(held["g"].ends_with(": t"));
+  broker_.directories->deletion_hold().set(DeletionHold::State::released);
+  cluster_.loop.advance(Duration::seconds(6));
+  EXPECT_TRUE(store_.states.empty());
+}
+
 }  // namespace
 }  // namespace quokka::share_group_handlers_test

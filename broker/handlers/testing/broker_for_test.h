@@ -142,7 +142,8 @@ struct BrokerForTest {
         ShareStateRouter::Settings{n.id_, {}}, ShareStateRouter::Ports{{{loop, streams}}, n.view, *shares, kafka4_offered, nullptr, create_share_topic});
     groups = std::make_unique<GroupCoordinator>(GroupCoordinator::Settings{},
                                                 GroupCoordinator::Ports{{&loop}, pool, *journal_logs, n.view, *group_topic, random,
-                                                                        topic_znode_reader(*n.session, loop), share_group_ports()});
+                                                                        topic_znode_reader(*n.session, loop), share_group_ports(),
+                                                                        directories->deletion_hold()});
     marker_sender = std::make_unique<MarkerSender>(loop, streams, n.view, MarkerSender::Settings{});
     transactions = std::make_unique<TransactionCoordinator>(
         TransactionCoordinator::Settings{}, TransactionCoordinator::Ports{{&loop}, pool, *journal_logs, *transaction_topic, {*producer_ids, *marker_sender}});
