@@ -27,6 +27,7 @@ LogDirectories::LogDirectories(Disk& disk, Pool& pool, Loop& loop, Random& rando
   const size_t threads_max = settings_.pool_threads / (settings_.log_dirs.size() > 1 ? 2 : 1);
   for (const std::string& path : settings_.log_dirs)
     upkeep_.add(directories_.emplace_back(disk, path), std::max<size_t>(1, threads_max));
+  for (LogDirectory& each : directories_) each.health()->set_deletion_hold(deletion_hold_);
 }
 
 LogDirectories::~LogDirectories() { scheduler_.stop(); }

@@ -72,7 +72,8 @@ void TierMark::set_record(const std::optional<TierRecord>& record) {
   if (std::exchange(record_, record) != record) changes_.on_tier_mark_changed();
 }
 
-LogConfigPtr TierMark::apply(LogConfigPtr wanted, bool has_remote_records) {
+LogConfigPtr TierMark::apply(LogConfigPtr wanted, bool has_remote_records,
+                             bool are_deletions_held) {
   wanted_ = std::move(wanted);
   const LogConfig& config = *wanted_;
   // That config deletes nothing, but it is untiered on a broker without a store.
@@ -91,7 +92,7 @@ LogConfigPtr TierMark::apply(LogConfigPtr wanted, bool has_remote_records) {
     return wanted_;
   }
   // A recall turns tiering off only for the replicas that have all records.
-  if (record_ && config.quokka_remote_recall && has_remote_records)
+  if (record_ && (config.quokka_remote_recall || are_deletions_held) && has_remote_records)
     return without_deletions(config);
   set_record(std::nullopt);
   return wanted_;

@@ -48,7 +48,7 @@ class TierMark {
   void take_over(const TierMark& original);
 
   // Returns the config under which the log must run if the topic has `wanted`.
-  LogConfigPtr apply(LogConfigPtr wanted, bool has_remote_records);
+  LogConfigPtr apply(LogConfigPtr wanted, bool has_remote_records, bool are_deletions_held);
   // The argument of the last apply().
   const LogConfigPtr& wanted() const { return wanted_; }
   ConfigConflict conflict() const { return conflict_; }
