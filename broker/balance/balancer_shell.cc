@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/log/log_directories.h"
 #include "coord/balance/intention_changes.h"
 #include "coord/balance/reporting.h"
 #include "protocol/base/log.h"
@@ -77,6 +78,8 @@ void BalancerShell::take_turn() {
   }
   // Somebody has edited or deleted the znode.
   if (watch_.intentions() != actions_.store().intentions()) return load(epoch_);
+  settings_.awaits_restore_confirmation =
+      context_.services().get<LogDirectories>().deletion_hold().awaits_confirmation();
   core_->set_settings(settings_);
   // Requests and moves take turns, so that neither starves the other.
   has_just_served_ = !has_just_served_ && !waiting_.empty();

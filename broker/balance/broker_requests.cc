@@ -28,14 +28,22 @@ BrokerSurvey survey_of(const DescribeLogDirsResponse& response) {
     survey.dirs.push_back({std::string(result.log_dir), result.total_bytes, result.usable_bytes,
                            result.error_code != ErrorCode::NONE});
     for (const auto& topic : result.topics)
-      for (const auto& replica : topic.partitions)
+      for (const auto& replica : topic.partitions) {
+        const bool is_tiered = replica.remote_only_offsets >= 0 || replica.upload_lag_bytes >= 0;
+        // Earlier releases report a failure of the store only with each of their tiered replicas.
+        if (is_tiered && replica.tiering_error.empty()) survey.store_access = StoreAccess::usable;
         survey.replicas.push_back({{std::string(topic.name), replica.partition_index},
                                    dir,
                                    replica.is_future_key,
                                    std::max<int64_t>(replica.partition_size, 0),
                                    replica.bytes_in,
-                                   replica.bytes_out});
+                                   replica.bytes_out,
+                                   is_tiered});
+      }
   }
+  if (const auto reported = static_cast<StoreAccess>(response.store_access);
+      reported != StoreAccess::unknown)
+    survey.store_access = reported;
   return survey;
 }
 
@@ -47,7 +55,7 @@ void send_describe_log_dirs(BrokerClient& client, BrokerId broker, int16_t versi
   std::vector<DescribeLogDirsRequest::DescribableLogDirTopic> topics;
   for (const auto& [topic, of_topic] : indexes) topics.push_back({topic, of_topic});
   DescribeLogDirsRequest request;
-  request.include_rates = true;
+  request.include_rates = request.include_tiering = true;
   request.topics = std::nullopt;
   if (!topics.empty()) request.topics = topics;
   client.send<DescribeLogDirsResponse>(

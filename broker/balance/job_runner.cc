@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/config/topic_settings.h"
 #include "broker/request/gathering.h"
 #include "coord/configs/config_store.h"
 #include "protocol/base/text_parts.h"
@@ -38,6 +39,11 @@ void JobRunner::run(PlanningJob job, const Picture& picture, Function<void(Plann
     Survey survey{};
     MinInsyncReplicas min_insync_replicas{};
   };
+  // The survey reports tiered topics too, but not from a broker that has tiered storage disabled.
+  for (TopicLoad& topic : job.load.topics)
+    topic.is_tiered =
+        context_.topic_configs().settings_of(topic.name)->remote_storage_enable &&
+        context_.topic_configs().overrides_of(topic.name) != cautious_topic_settings();
   const auto inputs = std::make_shared<Inputs>(Inputs{std::move(job)});
   const auto gathering =
       Gathering::begin(context_.loop(), [this, inputs, done = std::move(done)]() mutable {

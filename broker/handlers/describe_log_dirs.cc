@@ -25,6 +25,7 @@
 #include "broker/replica/replica_table.h"
 #include "coord/remote/tiering_status.h"
 #include "protocol/base/loop.h"
+#include "protocol/base/store_access.h"
 #include "protocol/messages/describe_log_dirs.h"
 
 namespace quokka {
@@ -69,6 +70,12 @@ class Listing {
       : parts_(parts), wanted_(wanted), ends_(ends_of(directories)) {
     if (parts.rates != nullptr) rates_ = parts.rates->estimate(parts.replicas.all());
     response_.has_rates = parts.rates != nullptr;
+    if (parts.tiering != nullptr) {
+      const StoreStatus store = parts.tiering->store();
+      const bool is_usable = !store.url.empty() && !store.error && !store.awaits_first_check;
+      response_.store_access =
+          static_cast<int8_t>(is_usable ? StoreAccess::usable : StoreAccess::unusable);
+    }
     for (const Directory& directory : directories) add(directory);
     response_.results = results_;
   }

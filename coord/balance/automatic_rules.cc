@@ -35,7 +35,7 @@ AutomaticVerdict judge_brokers(const std::map<BrokerId, size_t>& replicas,
                                const BrokerHistory& history, const BalanceIntentions& intentions,
                                const BalancerSettings& settings, MonoTime now) {
   AutomaticVerdict verdict;
-  if (!settings.is_automatic) return verdict;
+  if (!settings.is_automatic || settings.awaits_restore_confirmation) return verdict;
   const auto [live, offline, replicas_on_live] =
       automatic_rules::census_of(replicas, history, intentions);
   const size_t all = live.size() + offline.size();

@@ -61,7 +61,7 @@ BalancerCore::Effects BalancerCore::advance(const Picture& picture, MonoTime now
   if (brokers_.update(picture, now)) outdate_plan();
   brokers_.expect(intentions_.evening_out, now);
   if (executor_.follow(picture, brokers_, settings_, now, effects.actions)) is_outdated_ = true;
-  if (!is_outdated_ && !intentions_.is_paused &&
+  if (!is_outdated_ && may_start_moves() &&
       executor_.start_moves(picture, limits(), now, effects.actions))
     is_outdated_ = true;
   // The next plan must see the results of these actions.
@@ -72,7 +72,7 @@ BalancerCore::Effects BalancerCore::advance(const Picture& picture, MonoTime now
   // The rate stays between two plans, so that the brokers read the znode only twice.
   if (!executor_.running().empty())
     intentions_.throttle = limits().throttle;
-  else if (!effects.job && !is_outdated_ && (executor_.is_idle() || intentions_.is_paused))
+  else if (!effects.job && !is_outdated_ && (executor_.is_idle() || !may_start_moves()))
     intentions_.throttle = 0;
   if (!effects.job && effects.actions.empty() && state(now) == BalanceState::idle)
     intentions_.requested_throttle = 0;
@@ -81,10 +81,9 @@ BalancerCore::Effects BalancerCore::advance(const Picture& picture, MonoTime now
 
 void BalancerCore::end_finished_work() {
   if (is_outdated_ || !executor_.is_idle()) return;
-  if (last_plan_.evens_out) {
+  if (std::exchange(last_plan_.evens_out, false) && !awaits_store()) {
     intentions_.evening_out.clear();
     intentions_.is_filling = false;
-    last_plan_.evens_out = false;
   }
   // A last plan confirms that nothing is left.
   if (std::exchange(was_busy_, false)) outdate_plan();
@@ -99,7 +98,7 @@ bool BalancerCore::is_check_due(const Picture& picture, MonoTime now) {
     for (BrokerId id : brokers_.failed_for(settings_.failure_timeout, now))
       if (!failed_.contains(id)) return true;
   }
-  if (!awaited_.empty() || blocked_count_ > 0)
+  if (!awaited_.empty() || blocked_count_ > 0 || awaits_store())
     if (executor_.queue().empty() && elapsed >= std::min(retry_.current(), interval)) return true;
   // Waiting for brokers needs no survey, so it is checked often.
   if (!awaited_.empty() && last_plan_.silent.empty() && elapsed >= kFirstRetry &&
@@ -165,7 +164,8 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
   const AutomaticVerdict verdict = judge_brokers(replicas, brokers_, intentions_, settings_, now);
   apply(verdict, picture);
 
-  const bool is_automatic = settings_.is_automatic && !verdict.is_stopped;
+  const bool is_automatic =
+      settings_.is_automatic && !verdict.is_stopped && !settings_.awaits_restore_confirmation;
   const bool is_wanted =
       !intentions_.evening_out.empty() && !(intentions_.is_filling && verdict.is_stopped);
   awaited_.clear();
@@ -179,6 +179,7 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
     return std::nullopt;
   }
   PlanningJob job = measuring_job(picture);
+  add_absent_brokers(job.load, now);
   const bool is_requested = evens_out && !intentions_.is_filling;
   job.goals = {is_automatic || evens_out, is_automatic || evens_out, evens_out,
                settings_.disk_max_percent};
@@ -192,6 +193,21 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
   job.excluded_topics = settings_.excluded_topics;
   job.replication_factors = intentions_.replication_factors;
   return job;
+}
+
+// The picture omits an offline broker without replicas, which may be the only destination in its
+// rack. Nothing marks such a broker as gone for good, so it counts only for a while.
+void BalancerCore::add_absent_brokers(ClusterLoad& load, MonoTime now) const {
+  for (const auto& [id, since] : brokers_.offline_since()) {
+    if (now - since >= kBalancerWaitMax || intentions_.decommissioned.contains(id) ||
+        intentions_.lost.contains(id))
+      continue;
+    const auto at = std::ranges::lower_bound(load.brokers, id, {}, &BrokerLoad::id);
+    if (at != load.brokers.end() && at->id == id) continue;
+    BrokerLoad& absent = *load.brokers.emplace(at);
+    absent.id = id;
+    absent.is_live = false;
+  }
 }
 
 PlanningJob BalancerCore::measuring_job(const Picture& picture) const {
@@ -221,6 +237,9 @@ void BalancerCore::on_survey(const std::vector<StoredMove>& asked, const Survey&
                              const Picture& picture, MonoTime now) {
   const CheckedEvent event(*this);
   executor_.on_survey(asked, survey, picture, now);
+  for (const auto& [id, broker] : survey.brokers)
+    if (broker.store_access == StoreAccess::unusable && last_plan_.with_store.contains(id))
+      outdate_plan();
 }
 
 void BalancerCore::on_planned(PlanningOutcome outcome, MonoTime now) {
@@ -301,13 +320,15 @@ Result<BalancerCore::Effects> BalancerCore::on_command(const BalanceCommand& com
 
 BalanceState BalancerCore::state(MonoTime now) const {
   if (intentions_.is_paused) return BalanceState::paused;
+  if (!may_start_moves() && !executor_.queue().empty()) return BalanceState::blocked;
   if (!executor_.is_idle() || was_busy_ || last_plan_.evens_out) return BalanceState::working;
   const bool has_intentions = !intentions_.evening_out.empty() ||
                               !intentions_.replication_factors.empty() ||
                               !intentions_.decommissioned.empty();
   if (is_outdated_ && (has_unfinished_work_ || has_intentions)) return BalanceState::working;
   if (!awaited_.empty()) return BalanceState::waiting;
-  if (blocked_count_ == 0) return is_repair_stopped_ ? BalanceState::blocked : BalanceState::idle;
+  if (blocked_count_ == 0 && !awaits_store())
+    return is_repair_stopped_ ? BalanceState::blocked : BalanceState::idle;
   const bool is_restarting = std::ranges::any_of(brokers_.offline_since(), [&](const auto& each) {
     return now - each.second < kRestartTime && !intentions_.decommissioned.contains(each.first) &&
            !failed_.contains(each.first);

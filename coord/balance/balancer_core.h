@@ -85,6 +85,14 @@ class BalancerCore {
   void end_finished_work();
   bool has_decommission_left(const std::map<BrokerId, size_t>& replicas) const;
   void outdate_plan();
+  bool may_start_moves() const {
+    return !intentions_.is_paused && !settings_.awaits_restore_confirmation;
+  }
+  // Balancing is unfinished while a broker cannot take its share of the tiered partitions.
+  bool awaits_store() const {
+    return !intentions_.evening_out.empty() && !last_plan_.without_store.empty();
+  }
+  void add_absent_brokers(ClusterLoad& load, MonoTime now) const;
 
   BalancerSettings settings_;
   BalanceIntentions intentions_;

@@ -486,6 +486,67 @@ TEST(AutomaticBalancer, B13MaintenanceDoesNotStopARepair) {
   EXPECT_EQ(h.report().state, BalanceState::idle);
 }
 
+TEST(BalancerCore, BalancingIsBlockedUntilTheNewBrokerCanUseTheStore) {
+  for (const bool is_automatic : {false, true}) {
+    Growing h(is_automatic ? automatic() : BalancerSettings());
+    h.is_tiered = true;
+    h.without_store = {BrokerId(4)};
+    ASSERT_TRUE(is_automatic || h.command({BalanceAction::balance, true}).ok());
+    h.run(20);
+    EXPECT_EQ(h.copies, 0u);
+    EXPECT_EQ(h.report().state, BalanceState::blocked);
+    EXPECT_TRUE(h.has_note("broker 4, whose access to the object store"));
+    h.without_store.clear();
+    h.run(50);
+    EXPECT_GE(h.replicas_on(4), 17u);
+    EXPECT_EQ(h.report().state, BalanceState::idle);
+  }
+}
+
+TEST(BalancerCore, QueuedMovesAreDroppedWhenTheirDestinationLosesTheStore) {
+  Growing h;
+  h.is_tiered = true;
+  ASSERT_TRUE(h.command({BalanceAction::balance, true}).ok());
+  const size_t started = h.replicas_on(4);
+  h.without_store = {BrokerId(4)};
+  h.poll();
+  h.run(20);
+  EXPECT_EQ(h.replicas_on(4), started);
+  ASSERT_TRUE(h.command({BalanceAction::cancel, true}).ok());
+  EXPECT_EQ(h.report().state, BalanceState::idle);
+}
+
+TEST(BalancerCore, ThePlannerKnowsAnEmptyBrokerThatMayBeRestarting) {
+  Growing h;
+  h.wait(1);
+  h.kill_broker(4);
+  const auto known_brokers = [&] {
+    return BalancerCore(*h.balancer)
+        .on_command(decommission(3), h.picture(), h.now)
+        ->job->load.brokers.size();
+  };
+  EXPECT_EQ(known_brokers(), 4u);
+  h.wait(301);
+  EXPECT_EQ(known_brokers(), 3u);
+}
+
+TEST(AutomaticBalancer, StartsNothingUntilARestoreIsConfirmed) {
+  BalancerSettings restored = automatic();
+  restored.awaits_restore_confirmation = true;
+  Even h(restored);
+  h.kill_broker(4);
+  h.run(120);
+  EXPECT_EQ(h.balancer->intentions(), BalanceIntentions());
+  ASSERT_TRUE(h.command(decommission(4)).ok());
+  h.run(5);
+  EXPECT_EQ(h.copies, 0u);
+  EXPECT_EQ(h.report().state, BalanceState::blocked);
+  EXPECT_TRUE(h.has_note("confirm-restore"));
+  h.balancer->set_settings(automatic());
+  h.run(20);
+  EXPECT_EQ(h.replicas_on(4), 0u);
+}
+
 TEST(BalanceJson, RejectsWhatItCannotObey) {
   const BalanceCommand command = factor("a\"b", 3);
   EXPECT_EQ(*parse_balance_command(json_of(command)), command);

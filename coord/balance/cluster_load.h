@@ -29,6 +29,7 @@ struct BrokerLoad {
   // rebuilt elsewhere, except those of excluded topics.
   bool has_lost_replicas = false;
   bool can_move_between_dirs = false;  // it can throttle such moves for the balancer
+  bool can_use_store = true;           // false if its access to the object store is not known
   std::vector<LogDirLoad> dirs;        // empty if it has not reported them
 };
 
@@ -38,6 +39,7 @@ struct TopicLoad {
   bool is_excluded = false;
   int32_t wanted_replication_factor = 0;  // 0: it stays as it is
   int32_t min_insync_replicas = 1;        // the replication factor is not lowered below it
+  bool is_tiered = false;
 };
 
 struct ReplicaLoad {

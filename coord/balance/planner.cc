@@ -12,6 +12,7 @@ BalancePlan plan_moves(const ClusterLoad& load, const PlanGoals& goals) {
   if (goals.repair_racks) planning::repair_racks(layout, obstacles);
   planning::even_out_replicas(layout);
   planning::even_out_leaders(layout);
+  planning::revert_hazardous_moves(layout, obstacles);
   if (goals.even_out) planning::even_out_dirs(layout);
   BalancePlan plan = planning::write_plan(layout);
   plan.blocked = obstacles.blocked_moves();

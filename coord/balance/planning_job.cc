@@ -47,6 +47,7 @@ void add_replica(ClusterLoad& load, BrokerId broker, const SurveyedReplica& surv
     replica->future_dir = surveyed.dir;
     return;
   }
+  if (surveyed.is_tiered) load.topics[partition->topic].is_tiered = true;
   replica->dir = surveyed.dir;
   replica->bytes = surveyed.bytes;
   partition->bytes_in = std::max(partition->bytes_in, surveyed.bytes_in);
@@ -69,9 +70,11 @@ void add_survey(ClusterLoad& load, const Survey& survey, PlanningOutcome& outcom
     const auto found = survey.brokers.find(broker.id);
     // A broker that does not report its free space, or has joined since, gets no new replicas.
     if (found == survey.brokers.end()) {
-      broker.is_live = false;
+      broker.is_live = broker.can_use_store = false;
       continue;
     }
+    broker.can_use_store = found->second.store_access == StoreAccess::usable;
+    if (broker.can_use_store) outcome.with_store.insert(broker.id);
     broker.dirs = found->second.dirs;
     broker.can_move_between_dirs = found->second.has_balancer;
     if (!found->second.has_balancer) outcome.kafka_brokers.insert(broker.id);
@@ -79,6 +82,18 @@ void add_survey(ClusterLoad& load, const Survey& survey, PlanningOutcome& outcom
       add_replica(load, broker.id, replica);
   }
   for (PartitionLoad& partition : load.partitions) complete_sizes(partition);
+}
+
+std::set<BrokerId> brokers_without_store(const ClusterLoad& load) {
+  std::set<BrokerId> found;
+  const auto needs_store = [](const TopicLoad& each) {
+    return each.is_tiered && !each.is_excluded;
+  };
+  if (std::ranges::none_of(load.topics, needs_store)) return found;
+  for (const BrokerLoad& broker : load.brokers)
+    if (broker.is_live && !broker.is_decommissioned && !broker.can_use_store)
+      found.insert(broker.id);
+  return found;
 }
 
 int32_t disk_percent_of(const BrokerLoad& broker) {
@@ -157,7 +172,7 @@ std::vector<PlanningOutcome::Change> set_replication_factors(PlanningJob& job) {
 }
 
 // A broker in maintenance may be switched off at any time. It gets replicas only if a mandatory
-// move has no other destination, and never all replicas of a partition.
+// move has no other safe destination, and never all replicas of a partition.
 BalancePlan plan_around_maintenance(PlanningJob& job) {
   std::vector<BrokerLoad*> avoided;
   for (BrokerLoad& broker : job.load.brokers)
@@ -165,8 +180,9 @@ BalancePlan plan_around_maintenance(PlanningJob& job) {
       avoided.push_back(&broker);
   BalancePlan plan = plan_moves(job.load, *job.goals);
   const bool lacks_brokers = std::ranges::any_of(plan.blocked, [](const BlockedMove& blocked) {
-    return is_mandatory(blocked.reason) && (blocked.obstacle == Obstacle::too_few_brokers ||
-                                            blocked.obstacle == Obstacle::no_space);
+    return is_mandatory(blocked.reason) &&
+           (blocked.obstacle == Obstacle::too_few_brokers ||
+            blocked.obstacle == Obstacle::too_few_racks || blocked.obstacle == Obstacle::no_space);
   });
   if (!avoided.empty() && lacks_brokers) {
     for (BrokerLoad* broker : avoided) broker->is_live = true;
@@ -210,15 +226,21 @@ void avoid_suspects(PlanningJob& job, BalancePlan& plan) {
 // Keeps moves from electing a broker on probation. Such a broker may become the preferred leader,
 // because MoveExecutor does not elect it. But a reassignment that removes the leader elects the
 // first replica by itself, so another replica is put first then.
-void avoid_probation(PlanningJob& job, BalancePlan& plan) {
+void avoid_probation(PlanningJob& job, const std::set<BrokerId>& with_store, BalancePlan& plan) {
   const auto may_lead = [&](BrokerId id) { return !job.suspicions.on_probation.contains(id); };
   std::erase_if(plan.moves, [&](const PlannedMove& move) {
     return move.from == move.to && !may_lead(move.to.front());
   });
-  for (PlannedMove& move : plan.moves)
-    if (!may_lead(move.to.front()) &&
-        !contains(move.to, find_partition(job.load, move.partition)->leader))
-      std::rotate(move.to.begin(), std::ranges::find_if(move.to, may_lead), move.to.end());
+  for (PlannedMove& move : plan.moves) {
+    if (may_lead(move.to.front())) continue;
+    const PartitionLoad& partition = *find_partition(job.load, move.partition);
+    const auto is_better = [&](BrokerId id) {
+      return may_lead(id) &&
+             (!job.load.topics[partition.topic].is_tiered || with_store.contains(id));
+    };
+    if (!contains(move.to, partition.leader))
+      std::rotate(move.to.begin(), std::ranges::find_if(move.to, is_better), move.to.end());
+  }
 }
 
 }  // namespace
@@ -281,7 +303,8 @@ PlanningOutcome run_planning_job(PlanningJob job, const Survey& survey,
   outcome.evens_out = job.goals->even_out;
   outcome.plan = planning_job::plan_around_maintenance(job);
   planning_job::avoid_suspects(job, outcome.plan);
-  planning_job::avoid_probation(job, outcome.plan);
+  planning_job::avoid_probation(job, outcome.with_store, outcome.plan);
+  outcome.without_store = planning_job::brokers_without_store(load);
   for (size_t i = 0; i < outcome.plan.shares_after.size(); ++i)
     outcome.shares_after[load.brokers[i].id] = outcome.plan.shares_after[i];
   return outcome;

@@ -39,6 +39,10 @@ struct PlanningOutcome {
   std::set<BrokerId> silent;
   bool has_suspects = false;
   std::set<BrokerId> kafka_brokers;  // they lack the balancer's throttle
+  // The brokers that could take replicas, but not those of tiered topics. It is empty if no tiered
+  // topic may be balanced.
+  std::set<BrokerId> without_store;
+  std::set<BrokerId> with_store;  // the plan relies on their access to the object store
 
   BalancePlan plan;
   std::map<BrokerId, BrokerShare> shares_after;

@@ -184,6 +184,10 @@ std::vector<std::string> notes_of(const BalancerCore& core, const Brokers& broke
       replicas[id] = static_cast<size_t>(broker.now.replicas);
   std::vector<std::string> notes =
       judge_brokers(replicas, core.brokers(), intentions, core.settings(), now).notes;
+  if (core.settings().awaits_restore_confirmation)
+    notes.emplace_back(
+        "ZooKeeper was restored, so no move starts until an operator runs `quokka "
+        "confirm-restore`.");
   if (intentions.is_paused)
     notes.emplace_back(
         "The balancer is paused, so it starts no move. Continue with `quokka balance --resume "
@@ -207,6 +211,12 @@ std::vector<std::string> notes_of(const BalancerCore& core, const Brokers& broke
     notes.push_back("The plan gives no replicas to " +
                     brokers_text({plan.silent.begin(), plan.silent.end()}) +
                     ", which did not respond to DescribeLogDirs.");
+  if (!plan.without_store.empty())
+    notes.push_back(fmt::format(
+        "The plan gives no replicas or leaderships of tiered topics to {}, whose access to the "
+        "object store has failed or is not known. `quokka explain` shows a failure. Balancing is "
+        "unfinished until that is fixed, or until `quokka balance --cancel --execute`.",
+        brokers_text({plan.without_store.begin(), plan.without_store.end()})));
   if (!plan.exclusion)
     notes.push_back("All topics count as excluded until quokka.balance.exclude.topics is fixed. " +
                     plan.exclusion.error().message);

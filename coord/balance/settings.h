@@ -9,7 +9,7 @@
 
 namespace quokka {
 
-// The values of the quokka.balance.* keys.
+// The values of the quokka.balance.* keys, and the state of the broker that overrides them.
 struct BalancerSettings {
   bool is_automatic = false;
   Duration failure_timeout = Duration::seconds(1800);
@@ -18,6 +18,9 @@ struct BalancerSettings {
   int32_t moves_per_broker = 5;
   int64_t throttle = 52'428'800;
   std::vector<std::string> excluded_topics{};
+  // ZooKeeper was restored, so the mode, the intentions and the assignments may all be outdated.
+  // No move starts, and no broker counts as lost or new.
+  bool awaits_restore_confirmation = false;
 
   bool operator==(const BalancerSettings&) const = default;
 };

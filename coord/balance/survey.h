@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "coord/balance/cluster_load.h"
+#include "protocol/base/store_access.h"
 
 namespace quokka {
 
@@ -16,12 +17,14 @@ struct SurveyedReplica {
   bool is_future = false;
   int64_t bytes = 0;
   int64_t bytes_in = 0, bytes_out = 0;  // per second; only the leader reports them
+  bool is_tiered = false;
 };
 
 struct BrokerSurvey {
   bool has_balancer = false;  // false for Apache Kafka and for older releases of Quokka
   std::vector<LogDirLoad> dirs{};
   std::vector<SurveyedReplica> replicas{};
+  StoreAccess store_access = StoreAccess::unknown;
 };
 
 struct Survey {

@@ -4,7 +4,7 @@
 //
 // Not in Kafka: tagged field 31 of the request asks for the broker's figures since a time. They are in tagged fields 30 and 31 of the answer.
 // The balancer sets tagged field 29 to get the rates of the partitions that the broker leads.
-// Tagged field 28 asks for the state of tiered partitions.
+// Tagged field 28 asks for the state of tiered partitions, and for the broker's access to the store.
 //
 // Version 5 reports whether a directory is cordoned (KIP-1066).
 #pragma once
@@ -81,6 +81,7 @@ struct DescribeLogDirsResponse {
   ErrorCode error_code = ErrorCode::NONE;
   Array<DescribeLogDirsResult> results;
   bool has_rates = false;  // the broker knows `include_rates`, and so has the balancer's throttle
+  int8_t store_access = 0;  // a StoreAccess; Kafka and earlier releases leave it unknown
   Array<TopicRate> busiest_topics;
   Bytes history;  // JSON, so that brokers of different versions can tell each other different figures
 };
@@ -122,6 +123,7 @@ inline void fields(Codec& c, DescribeLogDirsResponse& m) {
   c.field(m.throttle_time_ms, "throttle_time_ms");
   c.field(m.error_code, "error_code", since(3).or_dropped());
   c.field(m.results, "results");
+  c.tag(m.store_access, 28, "store_access", since(2).or_dropped());
   c.tag(m.has_rates, 29, "has_rates", since(2).or_dropped());
   c.tag(m.busiest_topics, 30, "busiest_topics", since(2).or_dropped());
   c.tag(m.history, 31, "history", since(2).or_dropped());

@@ -130,6 +130,10 @@ Destination Destinations::search(uint32_t p, const DestinationRules& rules) {
     const int32_t rack = layout_.brokers()[broker].rack;
     Rank rank{.rack_mates = rack == kNoRack ? 0 : rack_mates_[rack], .history = history_[broker]};
     if (rank.history == kUnavailable || rank.rack_mates > best_rank.rack_mates) return;
+    if (!layout_.can_serve(p, broker)) {
+      found.lacks_store = broker;
+      return;
+    }
     if (rank.history != kHasCopy) rank.room = layout_.disks().room_on(broker, bytes);
     if (!has_room(p, broker, rank.room, rules)) {
       found.lacks_space = true;

@@ -22,7 +22,8 @@ struct DestinationRules {
 
 struct Destination {
   std::optional<Slot> slot;
-  bool lacks_space = false;  // a broker was rejected only because of its disks
+  bool lacks_space = false;            // a broker was rejected only because of its disks
+  std::optional<int32_t> lacks_store;  // a broker that was rejected by Layout::can_serve()
 };
 
 // Ranks the brokers by the partition's rack spread, then by the room on their disks, and then by

@@ -149,6 +149,52 @@ TEST(FailureModesTest, ChangesTheFactorOnlyWithinItsLimits) {
   EXPECT_EQ(with_factor(4), "0:too-few-brokers");
 }
 
+TEST(FailureModesTest, ATieredPartitionAvoidsABrokerWithoutTheStore) {
+  ModelCluster cluster(3);
+  cluster.add_topic().is_tiered = true;
+  cluster.add_partition({0});
+  cluster.brokers[0].is_decommissioned = true;
+  cluster.brokers[1].can_use_store = false;
+  EXPECT_EQ(summary(plan_moves(cluster, kAllGoals)), "0:2");
+  cluster.brokers[2].can_use_store = false;
+  const BalancePlan plan = plan_moves(cluster, kAllGoals);
+  ASSERT_EQ(summary(plan), "0:too-few-brokers");
+  EXPECT_NE(plan.blocked[0].message.find("object store"), std::string::npos);
+}
+
+TEST(FailureModesTest, ADecommissionGivesUpARackOnlyWithAllItsBrokers) {
+  ModelCluster cluster(4, 2);
+  cluster.add_partition({0, 1}, 10 * kMiB);
+  cluster.brokers[1].is_decommissioned = true;
+  EXPECT_EQ(summary(plan_moves(cluster, {})), "0:03");
+  set_usage(cluster, 3, 94);
+  EXPECT_EQ(summary(plan_moves(cluster, {})), "0:too-few-racks");
+  cluster.stop(3, false);
+  const BalancePlan plan = plan_moves(cluster, {});
+  ASSERT_EQ(summary(plan), "0:too-few-racks");
+  EXPECT_NE(plan.blocked[0].message.find("broker 3 is offline"), std::string::npos);
+  cluster.brokers[3].is_decommissioned = true;
+  EXPECT_EQ(summary(plan_moves(cluster, {})), "0:02 0:too-few-racks");
+}
+
+TEST(FailureModesTest, ARebuildDoesNotWaitForABetterRack) {
+  ModelCluster cluster(4, 2);
+  cluster.add_partition({0, 1});
+  cluster.stop(1, true);
+  cluster.stop(3, false);
+  EXPECT_EQ(summary(plan_moves(cluster, {})), "0:02 0:too-few-racks");
+}
+
+TEST(FailureModesTest, ANewFactorWaitsForTheOnlyBrokerOfARack) {
+  ModelCluster cluster(3, 2);
+  cluster.add_topic().wanted_replication_factor = 2;
+  cluster.add_partition({0});
+  cluster.add_partition({0, 1, 2}).replicas[1].is_in_sync = false;
+  EXPECT_EQ(summary(plan_moves(cluster, {})), "0:01 1:too-few-racks");
+  cluster.stop(1, false);
+  EXPECT_EQ(summary(plan_moves(cluster, {})), "0:too-few-racks 1:too-few-racks");
+}
+
 TEST(FailureModesTest, RelievesADiskWithinItsBrokerOrReportsItOnce) {
   ModelCluster cluster(1);
   cluster.brokers[0].dirs = {{"/a", 100 * kMiB, 10 * kMiB}, {"/b", 100 * kMiB, 100 * kMiB}};

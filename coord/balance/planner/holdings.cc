@@ -18,7 +18,8 @@ std::vector<uint32_t> scrambled_partitions(const Layout& layout) {
 
 bool may_move_to(const Layout& layout, uint32_t p, int32_t from, int32_t to) {
   const std::span<const Slot> slots = layout.target(p);
-  if (has_broker(slots, to) || layout.has_recently_left(p, to)) return false;
+  if (has_broker(slots, to) || layout.has_recently_left(p, to) || !layout.can_serve(p, to))
+    return false;
   if (layout.brokers()[from].rack != layout.brokers()[to].rack &&
       layout.rack_mates(slots, to, from) > layout.rack_mates(slots, from, from))
     return false;

@@ -43,6 +43,9 @@ ModelCluster random_cluster(uint32_t seed, bool has_faults) {
     if (has_faults) broker.dirs = {{"/a", 1000 * kMiB, below(700) * kMiB}};
     if (is_rare()) cluster.stop(broker.id.value, below(2) == 0);
   }
+  for (TopicLoad& topic : cluster.topics) topic.is_tiered = below(3) == 0;
+  for (BrokerLoad& broker : cluster.brokers) broker.can_use_store = broker.is_live && !is_rare();
+  if (is_rare()) cluster.brokers.back().rack.reset();
   return cluster;
 }
 
@@ -54,8 +57,30 @@ int rack_collisions(const ModelCluster& cluster, const std::vector<BrokerId>& br
   return collisions;
 }
 
+void check_safety(ModelCluster& cluster, const PlannedMove& move) {
+  const PartitionLoad& partition = cluster.find(move.partition);
+  for (const BrokerId id : move.to) {
+    if (!cluster.topics[partition.topic].is_tiered || cluster.brokers[id.value].can_use_store)
+      continue;
+    EXPECT_EQ(std::ranges::count(move.from, id), 1);
+    EXPECT_TRUE(id != move.to.front() || id == partition.leader);
+  }
+  if (move.reason == MoveReason::repair ||
+      rack_collisions(cluster, move.to) <= rack_collisions(cluster, move.from))
+    return;
+  // Replicas get crowded only if they use every rack that the operator has kept.
+  for (const BrokerLoad& broker : cluster.brokers) {
+    const auto is_in_rack = [&](BrokerId id) {
+      return cluster.brokers[id.value].rack == broker.rack;
+    };
+    EXPECT_TRUE(broker.is_decommissioned || broker.has_lost_replicas ||
+                std::ranges::any_of(move.to, is_in_rack));
+  }
+}
+
 void check_move(ModelCluster& cluster, const PlannedMove& move, std::vector<int64_t>& arriving) {
   SCOPED_TRACE(move.partition.str());
+  check_safety(cluster, move);
   const PartitionLoad& partition = cluster.find(move.partition);
   const TopicLoad& topic = cluster.topics[partition.topic];
   const bool is_optional = move.reason > MoveReason::replication_factor;
@@ -84,7 +109,7 @@ void check_move(ModelCluster& cluster, const PlannedMove& move, std::vector<int6
 }
 
 TEST(InvariantsTest, EveryPlanObeysTheRules) {
-  for (uint32_t seed = 0; seed < 200 && !HasFailure(); ++seed) {
+  for (uint32_t seed = 0; seed < 1000 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     ModelCluster cluster = random_cluster(seed, true);
     const BalancePlan plan = plan_moves(cluster, seed % 4 == 0 ? PlanGoals() : kAllGoals);

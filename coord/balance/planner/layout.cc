@@ -83,6 +83,9 @@ void Layout::read_partition(uint32_t p) {
     is_healthy = is_healthy && replica.is_in_sync && !replica.is_offline &&
                  load_.brokers[slot.broker].is_live;
   }
+  // Every move ends with the election of the preferred leader.
+  is_healthy = is_healthy && (can_serve(p, origin(p).front().broker) ||
+                              partition.replicas.front().broker == partition.leader);
   state.is_movable =
       is_healthy && state.hold == PartitionHold::none && !load_.topics[partition.topic].is_excluded;
   for (size_t position = 0; position < state.target_count; ++position) account(p, position, 1);

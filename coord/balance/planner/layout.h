@@ -90,6 +90,10 @@ class Layout {
   // Whether the plan changes the partition's replica list.
   bool is_changed(uint32_t p) const;
   bool has_recently_left(uint32_t p, int32_t broker) const;
+  // Whether the broker could read all records of the partition, including the remote ones.
+  bool can_serve(uint32_t p, int32_t broker) const {
+    return load_.brokers[broker].can_use_store || !load_.topics[partitions_[p].topic].is_tiered;
+  }
   // The number of `slots` in the broker's rack, not counting one on the broker `ignored`.
   int32_t rack_mates(std::span<const Slot> slots, int32_t broker, int32_t ignored = -1) const;
   // The replica that the broker would hold: the one that it has now, or else a new one.

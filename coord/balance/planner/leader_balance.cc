@@ -55,13 +55,16 @@ class LeaderBalance {
   int32_t leader_of(uint32_t p) const { return layout_.target(p).front().broker; }
   int64_t reads_of(uint32_t p) const { return layout_.partition(p).bytes_out; }
 
-  bool may_lead(const Slot& slot) const {
+  bool is_ready(const Slot& slot) const {
     return slot.is_in_sync && layout_.brokers()[slot.broker].is_candidate;
+  }
+  bool may_lead(uint32_t p, const Slot& slot) const {
+    return is_ready(slot) && layout_.can_serve(p, slot.broker);
   }
 
   bool may_reorder(uint32_t p) const {
     const PartitionState& state = layout_.partition(p);
-    if (state.target_count < 2 || !may_lead(layout_.target(p).front())) return false;
+    if (state.target_count < 2 || !is_ready(layout_.target(p).front())) return false;
     if (state.is_movable && layout_.goals().even_out) return true;
     return state.reason != MoveReason::balance && state.hold == PartitionHold::none &&
            !layout_.load().topics[state.topic].is_excluded;
@@ -87,7 +90,7 @@ class LeaderBalance {
 
   void link(uint32_t p) {
     for (const Slot& slot : layout_.target(p).subspan(1))
-      if (may_lead(slot)) links_[leader_of(p)][slot.broker].push_back(p);
+      if (may_lead(p, slot)) links_[leader_of(p)][slot.broker].push_back(p);
   }
 
   // Returns a partition that `from` leads and `to` could lead. The lists keep the partitions whose
@@ -191,7 +194,7 @@ class LeaderBalance {
       int32_t to = from;
       for (const Slot& slot : layout_.target(p)) {
         const bool is_cold = is_uneven[slot.broker] && rates_.excess(traffic_of(slot.broker)) < 0;
-        if ((is_hot || is_cold) && may_lead(slot) && traffic_[slot.broker] < traffic_[to])
+        if ((is_hot || is_cold) && may_lead(p, slot) && traffic_[slot.broker] < traffic_[to])
           to = slot.broker;
       }
       if (to != from && shift_traffic(p, from, to)) has_changed = true;

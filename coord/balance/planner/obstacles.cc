@@ -13,6 +13,12 @@ void Obstacles::report(uint32_t p, MoveReason reason, Obstacle obstacle, const S
     reports_[p] = {true, reason, obstacle, subject.broker, subject.dir};
 }
 
+void Obstacles::report(uint32_t p, MoveReason reason, Hazard hazard) {
+  if (reports_[p].is_set && reason >= reports_[p].reason) return;
+  reports_[p] = {.is_set = true, .reason = reason, .obstacle = hazard.obstacle, .is_hazard = true};
+  hazard_messages_[p] = std::move(hazard.message);
+}
+
 std::vector<BlockedMove> Obstacles::blocked_moves() const {
   std::vector<uint32_t> order;
   for (uint32_t p = 0; p < reports_.size(); ++p)
@@ -32,6 +38,7 @@ std::vector<BlockedMove> Obstacles::blocked_moves() const {
 }
 
 std::string Obstacles::message(uint32_t p, const Report& report) const {
+  if (report.is_hazard) return hazard_messages_.at(p);
   const TopicLoad& topic = layout_.load().topics[layout_.partition(p).topic];
   switch (report.obstacle) {
     case Obstacle::too_few_brokers:

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
+#include "coord/balance/planner/hazards.h"
 #include "coord/balance/planner/layout.h"
 
 namespace quokka::planning {
@@ -16,6 +18,7 @@ class Obstacles {
 
   // `subject` is the replica that must leave, or the offline one for Obstacle::replica_offline.
   void report(uint32_t p, MoveReason reason, Obstacle obstacle, const Slot& subject = {});
+  void report(uint32_t p, MoveReason reason, Hazard hazard);
   bool has_report(uint32_t p) const { return reports_[p].is_set; }
   // The most urgent come first.
   std::vector<BlockedMove> blocked_moves() const;
@@ -27,6 +30,7 @@ class Obstacles {
     Obstacle obstacle = Obstacle::too_few_brokers;
     int32_t broker = 0;
     int32_t dir = kNoDir;
+    bool is_hazard = false;
   };
 
   std::string message(uint32_t p, const Report& report) const;
@@ -35,7 +39,8 @@ class Obstacles {
   std::string no_leader(uint32_t p) const;
 
   const Layout& layout_;
-  std::vector<Report> reports_;  // by partition
+  std::vector<Report> reports_;                      // by partition
+  std::map<uint32_t, std::string> hazard_messages_;  // by partition
 };
 
 }  // namespace quokka::planning

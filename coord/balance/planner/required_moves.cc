@@ -115,8 +115,11 @@ class RequiredMoves {
   void plan(uint32_t p, MoveReason reason) {
     if (const std::optional<Obstacle> obstacle = obstacle_to_any_move(p))
       return obstacles_.report(p, reason, *obstacle);
+    plan_with_factor(p, reason, possible_factor(p));
+  }
+
+  void plan_with_factor(uint32_t p, MoveReason reason, size_t factor) {
     const std::span<const Slot> before = layout_.target(p);
-    const size_t factor = possible_factor(p);
     if (factor == before.size() && reason == MoveReason::replication_factor) return;
     destinations_.spread_topic_of(p);
     slots_.assign(before.begin(), before.end());
@@ -126,14 +129,21 @@ class RequiredMoves {
         return obstacles_.report(p, reason, Obstacle::replica_offline, slot);
     if (!replace_leaving(p, reason)) return;
     raise_factor(p, factor);
+    if (std::ranges::equal(slots_, before, {}, &Slot::broker, &Slot::broker)) return;
+    if (!has_broker(slots_, before.front().broker) || !layout_.can_serve(p, slots_.front().broker))
+      choose_preferred_leader(p);
+    if (std::optional<Hazard> hazard = find_hazard(layout_, p, slots_, reason)) {
+      if (factor == before.size()) return obstacles_.report(p, reason, *std::move(hazard));
+      // The new factor must not hold up a more urgent move.
+      obstacles_.report(p, MoveReason::replication_factor, *std::move(hazard));
+      return plan_with_factor(p, reason, before.size());
+    }
 
     for (const Slot& slot : before)
       if (const auto served = reason_to_leave(p, slot); served && !has_broker(slots_, slot.broker))
         layout_.add_reason(p, *served);
     if (slots_.size() != before.size()) layout_.add_reason(p, MoveReason::replication_factor);
-    const bool loses_preferred_leader = !has_broker(slots_, before.front().broker);
     layout_.assign(p, slots_);
-    if (loses_preferred_leader) choose_preferred_leader(p);
   }
 
   void drop_one(uint32_t p) {
@@ -141,8 +151,12 @@ class RequiredMoves {
     // The highest goes. An offline replica that nothing would replace blocks the move if it stays.
     const auto rank = [&](const Slot& slot) {
       const bool must_leave = reason_to_leave(p, slot).has_value();
+      // A leaving replica that is alone in its rack is replaced there, and a crowded one is
+      // dropped.
+      const bool leaves_with_rack = must_leave && layout_.brokers()[slot.broker].rack == kNoRack;
       return std::tuple(slot.is_offline && !must_leave, slot.is_offline, !slot.is_in_sync,
-                        must_leave, layout_.rack_mates(slots_, slot.broker, slot.broker),
+                        !layout_.can_serve(p, slot.broker), leaves_with_rack,
+                        layout_.rack_mates(slots_, slot.broker, slot.broker), must_leave,
                         layout_.load().brokers[slot.broker].id != leader,
                         destinations_.burden(p, slot.broker));
     };
@@ -164,7 +178,7 @@ class RequiredMoves {
         if (found.slot)
           slot = *found.slot;
         else
-          obstacles_.report(p, offline ? reason : *why, obstacle_of(found), slot);
+          report_no_destination(p, offline ? reason : *why, found, slot);
         if (slot.is_offline) return false;
         kept_.push_back(slot);
       }
@@ -178,27 +192,30 @@ class RequiredMoves {
       const Destination found = destinations_.choose(p, slots_, {});
       if (!found.slot) {
         slots_.resize(count);
-        return obstacles_.report(p, MoveReason::replication_factor, obstacle_of(found));
+        return report_no_destination(p, MoveReason::replication_factor, found, {});
       }
       slots_.push_back(*found.slot);
     }
   }
 
-  static Obstacle obstacle_of(const Destination& found) {
-    return found.lacks_space ? Obstacle::no_space : Obstacle::too_few_brokers;
+  void report_no_destination(uint32_t p, MoveReason reason, const Destination& found,
+                             const Slot& leaving) {
+    if (found.lacks_store)
+      return obstacles_.report(p, reason, store_hazard(layout_, *found.lacks_store));
+    obstacles_.report(p, reason, found.lacks_space ? Obstacle::no_space : Obstacle::too_few_brokers,
+                      leaving);
   }
 
   void choose_preferred_leader(uint32_t p) {
-    const std::span<const Slot> slots = layout_.target(p);
-    const auto rank = [&](size_t position) {
-      const BrokerState& broker = layout_.brokers()[slots[position].broker];
-      return std::tuple(!broker.is_candidate, !slots[position].is_in_sync,
-                        broker.preferred_leaders - (position == 0 ? 1 : 0));
-    };
-    size_t best = 0;
-    for (size_t position = 1; position < slots.size(); ++position)
-      if (rank(position) < rank(best)) best = position;
-    layout_.prefer(p, best);
+    const auto best = std::ranges::min_element(slots_, {}, [&](const Slot& slot) {
+      const BrokerState& broker = layout_.brokers()[slot.broker];
+      const bool leads =
+          layout_.load().brokers[slot.broker].id == layout_.load().partitions[p].leader;
+      const bool lacks_store = !layout_.can_serve(p, slot.broker);
+      return std::tuple(lacks_store, lacks_store && !leads, !broker.is_candidate, !slot.is_in_sync,
+                        broker.preferred_leaders);
+    });
+    std::rotate(slots_.begin(), best, best + 1);
   }
 
   Layout& layout_;

@@ -23,6 +23,10 @@ void even_out_replicas(Layout& layout);
 // PlanGoals::even_out it only reorders partitions that move anyway.
 void even_out_leaders(Layout& layout);
 
+// Reverts and reports each move for which find_hazard() finds one. The steps above avoid most of
+// these moves. No later step may change a partition's brokers or their order.
+void revert_hazardous_moves(Layout& layout, Obstacles& obstacles);
+
 // Evens out the bytes in the log directories of each broker.
 void even_out_dirs(Layout& layout);
 

@@ -144,9 +144,11 @@ class BalancerHarness {
         continue;
       }
       BrokerSurvey& found = survey.brokers[id] = {!kafka_brokers.contains(id), {{"/data"}}};
+      found.store_access = without_store.contains(id) ? StoreAccess::unusable : StoreAccess::usable;
       for (const TopicPartition& tp : picture().partitions_on({id})) {
         const bool is_whole = contains(picture().partition(tp)->state->isr, id);
         found.replicas.push_back({tp, 0, false, is_whole ? partition_bytes : copied_bytes});
+        found.replicas.back().is_tiered = is_tiered;
       }
     }
     return survey;
@@ -158,7 +160,8 @@ class BalancerHarness {
   std::optional<BalancerCore> balancer;
   MonoTime now = MonoTime() + Duration::seconds(1000);
   int64_t partition_bytes = 100 * kMib, copied_bytes = 0;
-  std::set<BrokerId> silent, kafka_brokers;
+  std::set<BrokerId> silent, kafka_brokers, without_store;
+  bool is_tiered = false;  // applies to all topics
   size_t plans = 0, copies = 0;
   std::vector<int64_t> throttles{0};  // the values that the intentions have had
 
