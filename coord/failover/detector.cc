@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/base/invariants.h"
+
 namespace quokka {
 
 void Detector::watch(const std::vector<Incarnation>& subjects, size_t late_max,
                      FailoverTiming timing, MonoTime now) {
+  const CheckedEvent event(*this);
   std::map<BrokerId, Contact> contacts;
   // A new subject gets twice the time, because the connection must be set up first.
   const MonoTime first_due = now + timing.silence;
@@ -27,6 +30,7 @@ void Detector::watch(const std::vector<Incarnation>& subjects, size_t late_max,
 }
 
 void Detector::on_response(BrokerId id, MonoTime now) {
+  const CheckedEvent event(*this);
   Contact& contact = contacts_.at(id);
   const bool is_late = now - contact.due >= timing_.silence;
   contact.responses = is_late ? 1 : std::min(contact.responses + 1, kResponsesNeeded);
@@ -38,6 +42,7 @@ void Detector::on_response(BrokerId id, MonoTime now) {
 }
 
 void Detector::on_stopping(BrokerId id, MonoTime now) {
+  const CheckedEvent event(*this);
   Contact& contact = contacts_.at(id);
   contact.due = now + Duration{timing_.silence.us * (kStopSilences - 1)};
   contact.last_response = now;
@@ -45,9 +50,13 @@ void Detector::on_stopping(BrokerId id, MonoTime now) {
   contact.loss.reset();
 }
 
-void Detector::on_controlled_shutdown(BrokerId id) { contacts_.at(id).has_shut_down = true; }
+void Detector::on_controlled_shutdown(BrokerId id) {
+  const CheckedEvent event(*this);
+  contacts_.at(id).has_shut_down = true;
+}
 
 void Detector::on_busy(BrokerId id, MonoTime now) {
+  const CheckedEvent event(*this);
   const auto found = contacts_.find(id);
   if (found == contacts_.end()) return;
   Contact& contact = found->second;
@@ -57,6 +66,7 @@ void Detector::on_busy(BrokerId id, MonoTime now) {
 }
 
 void Detector::on_failure(BrokerId id, bool is_refused, MonoTime now) {
+  const CheckedEvent event(*this);
   Contact& contact = contacts_.at(id);
   const MonoTime since = contact.failing_since.value_or(now);
   contact.failing_since = since;
@@ -70,6 +80,7 @@ void Detector::on_failure(BrokerId id, bool is_refused, MonoTime now) {
 }
 
 void Detector::on_check(MonoTime planned, MonoTime now) {
+  const CheckedEvent event(*this);
   // Responses may be waiting in the sockets after a pause of this broker.
   const Duration pause = std::max(now - planned, Duration());
   for (auto& [id, contact] : contacts_)
@@ -109,6 +120,25 @@ std::vector<Detector::Loss> Detector::losses() const {
   for (const auto& [id, contact] : contacts_)
     if (contact.loss) found.push_back(*contact.loss);
   return found;
+}
+
+void Detector::check_invariants() const {
+  for (const auto& [id, contact] : contacts_) {
+    QUOKKA_CHECK_LE(contact.refusals, kRefusalsNeeded);
+    QUOKKA_CHECK_LE(contact.responses, kResponsesNeeded);
+    QUOKKA_CHECK(contact.failing_since ? contact.responses == 0 : contact.refusals == 0,
+                 "responses and failures must end each other's series");
+    QUOKKA_CHECK(contact.due >= contact.last_response.value_or(contact.watched_since),
+                 "silence would count from before the last response");
+    if (!contact.loss) continue;
+    const Loss& loss = *contact.loss;
+    QUOKKA_CHECK(loss.subject.id == id && loss.subject.epoch == contact.epoch,
+                 "a loss would accuse another registration");
+    QUOKKA_CHECK(contact.responses < kResponsesNeeded, "a subject that responds is still lost");
+    QUOKKA_CHECK(
+        loss.evidence == Evidence::silence || (contact.last_response && !contact.is_stopping),
+        "refusals count against a broker that is starting or stopping");
+  }
 }
 
 }  // namespace quokka

@@ -64,6 +64,9 @@ class Detector {
   std::optional<MonoTime> next_check(MonoTime now) const;
   std::vector<Loss> losses() const;
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   struct Contact {
     BrokerEpoch epoch;

@@ -3,10 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <random>
 #include <set>
 
 #include "coord/failover/probation.h"
 #include "coord/failover/witness_ring.h"
+#include "protocol/base/invariants.h"
+#include "protocol/base/testing/schedules.h"
 
 namespace quokka::detector_test {
 namespace {
@@ -42,6 +45,7 @@ class DetectorTest : public ::testing::Test {
                                      {BrokerId(4), BrokerEpoch(40)}};
   std::set<int32_t> silent_;
   MonoTime now_{1'000'000};
+  const InvariantChecks invariants_;
   Detector detector_;
 };
 
@@ -179,6 +183,28 @@ TEST_F(DetectorTest, ABusyWitnessWaitsLongerByItsOwnLag) {
   EXPECT_EQ(lost(), std::set{2});
 }
 
+TEST_F(DetectorTest, KeepsItsInvariantsAndRecoversAfterAnySchedule) {
+  for (uint32_t seed = 1; seed <= testing::schedules(200); ++seed) {
+    std::mt19937 random(seed);
+    for (int step = 0; step < 100; ++step) {
+      const MonoTime before = now_;
+      now_ = now_ + Duration::millis(static_cast<int64_t>(random() % 500));
+      Incarnation& subject = subjects_[random() % subjects_.size()];
+      const auto event = random() % 20;
+      if (event == 0) subject.epoch = subject.epoch.next();
+      if (event <= 1) watch(1 + random() % 2);
+      if (event == 2) detector_.on_stopping(subject.id, now_);
+      if (event == 3) detector_.on_controlled_shutdown(subject.id);
+      if (event == 4) detector_.on_busy(subject.id, now_);
+      if (event >= 5 && event < 12) detector_.on_failure(subject.id, event > 6, now_);
+      if (event >= 12) detector_.on_response(subject.id, now_);
+      detector_.on_check(random() % 4 == 0 ? before : now_, now_);
+    }
+    run_for(2000);
+    ASSERT_TRUE(lost().empty()) << "seed " << seed;
+  }
+}
+
 TEST_F(DetectorTest, ALowerSilenceCountsFromTheChange) {
   silent_ = {2};
   detector_.watch(subjects_, 1, {Duration::millis(60'000)}, now_);
@@ -232,6 +258,7 @@ TEST(WitnessRingTest, BrokersWithoutHeartbeatsNeitherWatchNorAreWatched) {
 }
 
 TEST(ProbationTest, TheWaitDoublesFromTheSecondSuspicionOnAndIsForgotten) {
+  const InvariantChecks invariants;
   Probation probation;
   MonoTime now{1'000'000};
   const auto flap = [&] {

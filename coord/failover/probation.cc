@@ -3,11 +3,13 @@
 #include <utility>
 
 #include "protocol/base/backoff.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka {
 
 void Probation::update(const std::map<BrokerId, Suspect>& suspects, FailoverTiming timing,
                        MonoTime now) {
+  const CheckedEvent event(*this);
   const auto times_silence = [&](int64_t factor) { return Duration{timing.silence.us * factor}; };
   for (const auto& [id, suspect] : suspects) {
     History& history = histories_[id];
@@ -32,6 +34,16 @@ std::map<BrokerId, Probation::Term> Probation::terms(MonoTime now) const {
   for (const auto& [id, history] : histories_)
     if (!history.is_suspected && now < history.term.until) found.emplace(id, history.term);
   return found;
+}
+
+void Probation::check_invariants() const {
+  for (const auto& [id, history] : histories_) {
+    QUOKKA_CHECK(history.term.suspicions > 0, "a broker has a history without a suspicion");
+    if (history.is_suspected) continue;
+    QUOKKA_CHECK(history.term.until >= history.recovered_at, "a wait ends before the recovery");
+    QUOKKA_CHECK(history.term.suspicions > 1 || history.term.until == history.recovered_at,
+                 "a broker waits after its first suspicion");
+  }
 }
 
 }  // namespace quokka

@@ -29,6 +29,9 @@ class Probation {
   // The brokers that are not suspected any more, but still wait.
   std::map<BrokerId, Term> terms(MonoTime now) const;
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   struct History {
     Term term;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "coord/znodes/paths.h"
+#include "protocol/base/invariants.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -61,6 +62,7 @@ void ReportBoard::on_watch(WatchEvent, const std::string& path) {
 // Nothing begins while the session is disconnected, because the session would queue a write and
 // might send it after the report has become obsolete.
 void ReportBoard::advance() {
+  const CheckedEvent event(*this);
   if (operations_ > 0 || has_failed_ || !session_.is_connected()) return;
   if (is_outdated_) return read();
   write();
@@ -142,6 +144,7 @@ void ReportBoard::create(const std::string& name, const FailureReport& report) {
 }
 
 void ReportBoard::end_operation(ZkOutcome outcome) {
+  const CheckedEvent event(*this);
   const bool is_known = outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node ||
                         outcome == ZkOutcome::node_exists;
   if (!is_known) has_failed_ = is_outdated_ = true;
@@ -156,6 +159,14 @@ void ReportBoard::end_operation(ZkOutcome outcome) {
   if (has_changed) listed_ = std::move(next);
   advance();
   if (has_changed) changed_();
+}
+
+void ReportBoard::check_invariants() const {
+  QUOKKA_CHECK(!is_reading_ || operations_ > 0, "a read would never end");
+  QUOKKA_CHECK(is_reading_ || next_.empty(), "the next read would include outdated reports");
+  QUOKKA_CHECK(is_outdated_ || !has_failed_, "a failed operation would not be followed by a read");
+  QUOKKA_CHECK(is_outdated_ || is_reading_ || operations_ == 0,
+               "a write would not be followed by a read");
 }
 
 }  // namespace quokka

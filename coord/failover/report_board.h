@@ -36,6 +36,9 @@ class ReportBoard final : public ZookeeperListener {
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   void advance();
   void read();

@@ -4,6 +4,7 @@
 
 #include "coord/controller/runner/testing/runner_harness.h"
 #include "coord/failover/depose_controller.h"
+#include "protocol/base/invariants.h"
 
 namespace quokka::report_board_test {
 namespace {
@@ -28,6 +29,7 @@ class ReportBoardTest : public ::testing::Test {
 
   const Incarnation one_{BrokerId(1), BrokerEpoch(10)}, three_{BrokerId(3), BrokerEpoch(30)};
   const FailureReport lost_{three_, one_, Evidence::silence, Duration::millis(700)};
+  const InvariantChecks invariants_;
   ManualLoop loop_;
   FakeZookeeper zookeeper_{loop_};
   FakeSession writer_session_{zookeeper_, loop_}, reader_session_{zookeeper_, loop_};

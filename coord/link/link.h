@@ -116,6 +116,8 @@ struct Link {
   std::vector<LinkedAcl> acls{};            // that the link has created, and may delete
   int64_t revision = 0;                     // the znode's mzxid, which is not part of its data
 
+  // See protocol/base/invariants.h. Many functions edit a link, so it is checked when it is stored.
+  void check_invariants() const;
   bool operator==(const Link&) const = default;
 };
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "protocol/base/invariants.h"
+
 namespace quokka::links {
 namespace {
 
@@ -73,6 +75,7 @@ std::string why_not_promoted(const std::string& topic, const Mirror& mirror,
 }
 
 void LinkProgress::add(BrokerId broker, const OrderResults& results) {
+  const CheckedEvent event(*this);
   revisions_[broker] = results.revision;
   cuts_.insert(cuts_.end(), results.cuts.begin(), results.cuts.end());
   promoted_.insert(results.promoted.begin(), results.promoted.end());
@@ -85,6 +88,7 @@ void LinkProgress::add(BrokerId broker, const OrderResults& results) {
 }
 
 void LinkProgress::inherit(const LinkProgress& earlier, const Link& link, Duration age) {
+  const CheckedEvent event(*this);
   for (const auto& [topic, mirror] : link.mirrors) {
     if (mirror.state == MirrorState::promoted) continue;
     const MirrorKey key{mirror.id, mirror.attempt};
@@ -190,6 +194,21 @@ std::string why_not_writable(const Link& link, const std::vector<std::string>& t
     }
   }
   return "";
+}
+
+void LinkProgress::check_invariants() const {
+  for (const auto& [key, partitions] : partitions_)
+    for (const auto& [index, partition] : partitions) {
+      QUOKKA_CHECK_EQ(index, partition.partition);
+      QUOKKA_CHECK(partition.phase != PartitionPhase::sealed || partition.sealed_at >= 0,
+                   "a promotion would end without its fork offset");
+    }
+  for (const auto& [key, partitions] : unreported_)
+    for (const auto& [index, partition] : partitions) {
+      QUOKKA_CHECK(!partitions_.at(key).contains(index), "an old report competes with a new one");
+      QUOKKA_CHECK(partition.phase != PartitionPhase::sealed,
+                   "a producer boundary has outlasted a round without a leader");
+    }
 }
 
 }  // namespace quokka::links

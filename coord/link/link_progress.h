@@ -29,6 +29,9 @@ class LinkProgress {
   // The brokers that have not responded, with the reasons.
   const std::map<BrokerId, std::string>& silent() const { return silent_; }
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   using MirrorKey = std::pair<Uuid, int32_t>;  // its id and attempt
   using Reports = std::map<MirrorKey, std::map<int32_t, PartitionProgress>>;

@@ -1,6 +1,7 @@
 #include "coord/link/link_znode.h"
 
 #include "coord/link/link_json.h"
+#include "protocol/base/invariants.h"
 #include "protocol/records/compression.h"
 
 namespace quokka::links {
@@ -25,6 +26,7 @@ std::string link_path(const std::string& link_name) {
 }
 
 Result<std::string> encode_link(const Link& link, bool is_growing) {
+  if (InvariantChecks::are_on()) link.check_invariants();
   std::string data = json_of(link);
   const bool is_readable = data.size() <= kJsonBytesMax / (is_growing ? 2 : 1);
   if (data.size() > kPlainBytesMax) {

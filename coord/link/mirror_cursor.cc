@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/base/invariants.h"
+
 namespace quokka::links {
 namespace {
 
@@ -26,16 +28,19 @@ void MirrorCursor::halt(Step step, std::string reason) {
 }
 
 void MirrorCursor::allow_differences(bool is_allowed) {
+  const CheckedEvent event(*this);
   allows_differences_ = is_allowed;
   if (is_allowed && (step_ == Step::stopped || step_ == Step::detached)) step_ = Step::ask_bounds;
   if (!is_allowed && step_ == Step::truncate) step_ = Step::ask_bounds;
 }
 
 void MirrorCursor::check_again() {
+  const CheckedEvent event(*this);
   if (step_ != Step::stopped) step_ = Step::ask_bounds;
 }
 
 void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset source_end) {
+  const CheckedEvent event(*this);
   log_ = log;
   differs_from_ = Offset();
   source_start_ = source_start;
@@ -84,6 +89,7 @@ void MirrorCursor::begin_at_source_start() {
 
 void MirrorCursor::on_compared(const std::optional<BatchPrint>& local,
                                const std::optional<BatchPrint>& source) {
+  const CheckedEvent event(*this);
   const BatchMatch verdict = local && source ? match(*local, *source) : BatchMatch::unknown;
   if (probe_ == Probe::last_batch)
     return on_last_batch(verdict, source ? source->leader_epoch : LeaderEpoch());
@@ -133,20 +139,51 @@ void MirrorCursor::search(Offset next_probe) {
 }
 
 void MirrorCursor::on_appended(Offset end, LeaderEpoch source_epoch) {
+  const CheckedEvent event(*this);
   source_epoch_ = source_epoch;
   if (step_ == Step::copy || step_ == Step::fill) go(Step::copy, end);
 }
 
 void MirrorCursor::on_rejected(bool is_diverging) {
+  const CheckedEvent event(*this);
   rejection_ = is_diverging ? Rejection::diverging : Rejection::out_of_range;
   check_again();
 }
 
 void MirrorCursor::on_purge_suspected() {
+  const CheckedEvent event(*this);
   if (allows_differences_) return go(Step::truncate, Offset(0));
   halt(Step::stopped,
        "The mirror has lagged for longer than delete.retention.ms, so the source may have removed "
        "tombstones or transaction markers that it lacks.");
+}
+
+void MirrorCursor::check_invariants() const {
+  switch (step_) {
+    case Step::ask_bounds:
+      break;
+    case Step::compare:
+      // Both logs have the offset.
+      QUOKKA_CHECK_LE(std::max(log_.start, source_start_).value, offset_.value);
+      QUOKKA_CHECK_LT(offset_.value, std::min(log_.end, source_end_).value);
+      QUOKKA_CHECK(
+          probe_ != Probe::search || (common_ <= low_ && low_ <= offset_ && offset_ < high_),
+          "the search has left its range");
+      break;
+    case Step::fill:
+    case Step::copy:
+      QUOKKA_CHECK(!fork_, "the source's records would follow records that it may lack");
+      QUOKKA_CHECK_LE(log_.end.value, offset_.value);
+      break;
+    case Step::truncate:
+      QUOKKA_CHECK(allows_differences_, "records would be removed without an operator's command");
+      QUOKKA_CHECK(offset_ == Offset(0) || (offset_ == common_ && offset_ <= differs_from_),
+                   "records would stay that are not proven to equal the source's");
+      break;
+    case Step::detached:
+    case Step::stopped:
+      QUOKKA_CHECK(!reason_.empty(), "the operator would not learn why the mirror has halted");
+  }
 }
 
 }  // namespace quokka::links

@@ -60,6 +60,9 @@ class MirrorCursor {
   // The next batches have gaps, and the log is outdated.
   void on_purge_suspected();
 
+  // See protocol/base/invariants.h.
+  void check_invariants() const;
+
  private:
   enum class Probe { fork, last_batch, search };
   enum class Rejection { none, out_of_range, diverging };

@@ -7,6 +7,7 @@
 #include <random>
 #include <vector>
 
+#include "protocol/base/invariants.h"
 #include "protocol/base/testing/schedules.h"
 
 namespace quokka::links::mirror_cursor_test {
@@ -79,6 +80,7 @@ TEST(MirrorCursor, AnEmptyMirrorStartsWhereTheSourceStarts) {
 }
 
 TEST(MirrorCursor, NamesTheMissingRangeAndSkipsItOnlyOnRequest) {
+  const InvariantChecks invariants;
   ModelLog local = ModelLog().add(3, 1);
   const ModelLog source = ModelLog().add(9, 1).delete_below(6);
   MirrorCursor cursor;

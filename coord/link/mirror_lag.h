@@ -5,6 +5,7 @@
 
 #include "coord/link/orders.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/invariants.h"
 #include "protocol/base/time.h"
 
 namespace quokka::links {
@@ -34,6 +35,7 @@ class MirrorLag {
     if (source_end_.value >= 0 && at > seen_at_) on_source_end(source_end_, position, at);
   }
   void on_position(Offset position) {
+    const CheckedEvent event(*this);
     position_ = position;
     if (goal_.value < 0 || position < goal_) return;
     has_caught_up_ = true;
@@ -52,6 +54,15 @@ class MirrorLag {
     const bool is_silent = now - seen_at_ > kSilenceMax;
     progress.silent_ms = is_silent ? (now - seen_at_).to_millis() : 0;
     progress.lag_ms = progress.lag_records > 0 || is_silent ? behind(now).to_millis() : 0;
+  }
+
+  // See protocol/base/invariants.h.
+  void check_invariants() const {
+    QUOKKA_CHECK(goal_.value < 0 || position_ < goal_, "the lag would grow behind a reached goal");
+    QUOKKA_CHECK(goal_.value < 0 || goal_seen_at_ <= seen_at_,
+                 "the goal is newer than the source's last response");
+    QUOKKA_CHECK(!has_caught_up_ || complete_at_ <= seen_at_,
+                 "the source's silence would not count as lag");
   }
 
  private:
