@@ -5,26 +5,20 @@
 #include "broker/link/connection_check.h"
 #include "broker/link/offset_clamp.h"
 #include "broker/link/offset_writer.h"
-#include "broker/link/promotion_marks.h"
 #include "broker/link/tail_survey.h"
 #include "broker/peers/producer_ids.h"
 #include "broker/replica/replica_table.h"
 #include "protocol/base/crc32c.h"
+#include "protocol/base/log.h"
 
 namespace quokka::links {
 namespace {
 
 // A disk that hangs must not hold up a failover.
 constexpr Duration kMarkWriteWait = Duration::seconds(1);
+constexpr Duration kMarkRetryDelay = Duration::seconds(1);
 // A cut is reported for this long, so that it also reaches a coordinator that was loading.
 constexpr Duration kCutLifetime = Duration::seconds(120);
-
-std::vector<std::string> usable_directories(NodeContext& context) {
-  std::vector<std::string> paths;
-  for (const DirectoryHealthPtr& each : context.services().get<LogDirectories>().directories())
-    if (!each->offline() && !each->hangs()) paths.push_back(each->path());
-  return paths;
-}
 
 // Returns the mirrors that are marked although the link does not have them as promoted.
 std::vector<Uuid> forgotten_promotions(const Link& link, const std::set<Uuid>& marked) {
@@ -58,50 +52,55 @@ size_t LocalMirrors::host_of(const std::string& link) const {
 }
 
 void LocalMirrors::prepare(StepDone done) {
-  scope_.on_pool(
-      context_.pool(),
-      [&disk = context_.ports().disk, directories = usable_directories(context_)] {
-        return read_promotion_marks(disk, directories);
-      },
-      [this, done = std::move(done)](std::vector<Uuid> marks) mutable {
-        marks_ = std::move(marks);
-        marked_.insert(marks_.begin(), marks_.end());
-        has_marks_ = true;
-        store_.refresh([this, done = std::move(done)](Status status) mutable {
-          put_into_effect(store_.links());
-          done(std::move(status));
-        });
-      });
+  const std::vector<Uuid> marks = context_.services().get<LogDirectories>().promoted_mirrors();
+  marked_.insert(marks.begin(), marks.end());
+  has_marks_ = true;
+  store_.refresh([this, done = std::move(done)](Status status) mutable {
+    awaiting_marks_.push_back([status = std::move(status), done = std::move(done)]() mutable {
+      done(std::move(status));
+    });
+    apply();
+  });
 }
 
-// A promotion takes effect only after it is marked on disk.
 void LocalMirrors::apply() {
-  if (!has_marks_ || is_writing_marks_ || scope_.is_closed()) return;
-  const size_t known = marks_.size();
+  if (!has_marks_ || awaits_marks_ || scope_.is_closed()) return;
+  std::vector<Uuid> unmarked;
   for (const auto& [name, link] : store_.links())
     for (const auto& [topic, mirror] : link->mirrors)
-      if (mirror.state == MirrorState::promoted && marked_.insert(mirror.id).second)
-        marks_.push_back(mirror.id);
-  if (marks_.size() > known) return write_marks();
+      if (mirror.state == MirrorState::promoted && !marked_.contains(mirror.id))
+        unmarked.push_back(mirror.id);
+  if (!unmarked.empty() && !is_writing_marks_) return write_marks(unmarked);
   put_into_effect(store_.links());
   for (Task& waiting : std::exchange(awaiting_marks_, {})) waiting();
 }
 
-void LocalMirrors::write_marks() {
-  is_writing_marks_ = true;
-  const auto gathering = Gathering::begin(context_.loop(), scope_.bind([this] {
-    is_writing_marks_ = false;
-    apply();
-  }));
-  gathering->end_within(kMarkWriteWait);
-  for (const std::string& directory : usable_directories(context_))
-    mark_writers_.try_emplace(directory, context_.pool())
-        .first->second.run([&disk = context_.ports().disk, directory, marks = marks_,
-                            written = gathering->expect()]() mutable {
-          write_promotion_marks(disk, directory, marks);
-          written();
-        });
-  gathering->all_are_asked();
+void LocalMirrors::write_marks(const std::vector<Uuid>& ids) {
+  is_writing_marks_ = awaits_marks_ = true;
+  marks_timer_.call_after(kMarkWriteWait, [this] { end_wait_for_marks(); });
+  auto on_written = [this, ids](const Status& status) {
+    if (status) {
+      marked_.insert(ids.begin(), ids.end());
+      is_writing_marks_ = false;
+      marks_timer_.cancel();
+    } else {
+      log_warn_every(Duration::seconds(10),
+                     "Cannot record the promotion of {} mirrors, so they still reject writes: {}",
+                     ids.size(), status.error().message);
+      marks_timer_.call_after(kMarkRetryDelay, [this] {
+        is_writing_marks_ = false;
+        apply();
+      });
+    }
+    end_wait_for_marks();
+  };
+  context_.services().get<LogDirectories>().store_promoted_mirrors(
+      ids, scope_.bind(std::move(on_written)));
+}
+
+void LocalMirrors::end_wait_for_marks() {
+  awaits_marks_ = false;
+  apply();
 }
 
 void LocalMirrors::put_into_effect(const LinkTable& stored) {
@@ -117,7 +116,7 @@ void LocalMirrors::put_into_effect(const LinkTable& stored) {
     const LinkPtr effective = with_marks(link, marked_);
     effective_[name] = by_host[host_of(name)][name] = effective;
     for (const auto& [topic, mirror] : effective->mirrors)
-      if (mirror.state != MirrorState::promoted) read_only[mirror.topic_id] = name;
+      if (!marked_.contains(mirror.id)) read_only[mirror.topic_id] = name;
   }
   context_.services().get<ReplicaTable>().mirrors().set(std::move(read_only));
   metrics_.keep_only(effective_);
@@ -150,7 +149,7 @@ void LocalMirrors::obey(LinkOrders orders, Function<void(OrderResults)> done) {
     Task go_on = [this, orders = std::move(orders), done = std::move(done)]() mutable {
       perform(orders, std::move(done));
     };
-    if (!is_writing_marks_) return go_on();
+    if (!awaits_marks_) return go_on();
     awaiting_marks_.push_back(std::move(go_on));
   });
 }

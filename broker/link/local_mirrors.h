@@ -28,7 +28,8 @@ class LocalMirrors {
   void stop(Task done);
 
  private:
-  void write_marks();
+  void write_marks(const std::vector<Uuid>& ids);
+  void end_wait_for_marks();
   void put_into_effect(const LinkTable& stored);
   void perform(const LinkOrders& orders, Function<void(OrderResults)> done);
   void clamp_offsets(std::vector<MirrorCut> cuts);
@@ -41,18 +42,17 @@ class LocalMirrors {
   LinkStore& store_;
   LinkMetrics& metrics_;
   std::vector<std::unique_ptr<MirrorHost>> hosts_;
-  // Has an entry for each log directory that has been written to, so that writes keep their order.
-  std::map<std::string, Serial> mark_writers_;
-  std::vector<Uuid> marks_;  // oldest first
-  std::set<Uuid> marked_;
+  std::set<Uuid> marked_;  // the mirrors whose promotion is durable in a log directory
   bool has_marks_ = false;
   bool is_writing_marks_ = false;
+  bool awaits_marks_ = false;  // New links and orders wait for the write, but not for long.
   std::vector<Task> awaiting_marks_;
   LinkTable effective_;  // the stored links, with all marked mirrors promoted
   std::list<SourceClient> candidates_;
   // The recent cuts of this broker's leaders, and those that its groups have been clamped to.
   std::map<MirrorCut, MonoTime> own_cuts_, clamped_cuts_;
   Scope scope_;
+  Scope::Timer marks_timer_{scope_};
 };
 
 }  // namespace quokka::links

@@ -184,7 +184,8 @@ Status MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directori
   if (before.log_end != end) return role_has_changed(name);
   const Result<std::string> path =
       before.local_start < before.log_end
-          ? directories.logs().keep_records(shared, std::max(*cut, before.local_start))
+          ? directories.logs().set_aside(name, StrayReason::mirror_diverged,
+                                         std::max(*cut, before.local_start))
           : Result<std::string>("");
   if (!path) return path.error();
   if (facts_of(*replica_).log_end != end || !replica_->step_down(kNoLeader, epoch_.next()))
@@ -203,9 +204,8 @@ Status MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directori
   if (!path->empty())
     log_warn(
         "Truncated the mirror {} from offset {} to {} on an operator's command, because it differs "
-        "from its source. The removed records are kept in {}, where kafka-dump-log.sh "
-        "--print-data-log can read them",
-        name, before.log_end, *cut, *path);
+        "from its source",
+        name, before.log_end, *cut);
   return directories.upkeep().finish_truncation(shared);
 }
 

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "broker/link/fetch_budget.h"
-#include "broker/link/promotion_marks.h"
 #include "broker/replica/testing/partition_for_test.h"
 #include "protocol/records/producer_boundary.h"
 
@@ -170,13 +169,6 @@ TEST_F(MirrorLogTest, ATruncationWaitsForAllReplicas) {
   EXPECT_FALSE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
   EXPECT_EQ(facts().log_end, Offset(5));
   EXPECT_EQ(facts().role.role, RoleState::Role::leader);
-}
-
-TEST_F(MirrorLogTest, PromotionMarksSurviveAPowerFailure) {
-  write_promotion_marks(replicas_.disk, "/data", {{1, 2}, {3, 4}});
-  replicas_.restart(true);
-  EXPECT_EQ(read_promotion_marks(replicas_.disk, {"/data", "/missing", "/data"}),
-            (std::vector<Uuid>{{1, 2}, {3, 4}}));
 }
 
 TEST(FetchBudget, HoldsTheThrottleAndSharesTheMemory) {

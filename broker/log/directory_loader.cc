@@ -1,6 +1,7 @@
 #include "broker/log/directory_loader.h"
 
 #include <algorithm>
+#include <map>
 
 #include "broker/log/log_names.h"
 #include "protocol/base/guard.h"
@@ -190,18 +191,14 @@ Log::Recovery DirectoryLoader::load(LogDirectory& directory, const ToLoad& found
   const bool future = parsed->kind == DirectoryName::Kind::future;
   Log::Recovery recovery;
   auto log = open(directory, found, recovery);
+  const LogIntegrity integrity = log ? restore_facts(directory, **log) : LogIntegrity::unknown;
   if (log && future) {
     ports_.logs.add_future(std::make_shared<FutureLog>(*std::move(log)));
     return recovery;
   }
   if (log) {
-    const bool is_intact =
-        directory.is_current() &&
-        directory.checkpoint(Checkpoint::intact_end).stored_offset(partition) == (*log)->log_end();
     const auto loaded = std::make_shared<PartitionLog>(*std::move(log));
-    if (is_intact) loaded->integrity = LogIntegrity::intact;
-    if (const auto marked = ports_.disk.exists(path + "/" + kRecreatedMark); marked && *marked)
-      loaded->integrity = LogIntegrity::recreated;
+    loaded->integrity = integrity;
     ports_.logs.add(loaded);
     return recovery;
   }
@@ -246,7 +243,6 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
   opening.log_start = stored(Checkpoint::log_start).value_or(Offset(0));
   opening.high_watermark = stored(Checkpoint::high_watermark).value_or(Offset(0));
   opening.first_dirty = stored(Checkpoint::first_dirty);
-  opening.purged_end = stored(Checkpoint::purged_end).value_or(Offset(0));
   // A log without a recovery point was an OfflineLog or was copied here by an operator, so the
   // clean shutdown marker does not apply to it.
   if (guard_on("H59 d") && directory.checkpoint(Checkpoint::recovery_point).is_stored() &&
@@ -259,6 +255,45 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
   if (!recovery.marked_deleted.empty())
     ports_.logs.remove_later(std::move(recovery.marked_deleted), delete_delay);
   return log;
+}
+
+LogIntegrity DirectoryLoader::restore_facts(LogDirectory& directory, Log& log) {
+  const ReplicaKey key = replica_key(log);
+  // An operator has moved the log here, so its record is in the directory that it came from.
+  if (directory.was_clean() &&
+      !directory.checkpoint(Checkpoint::recovery_point).stored_offset(key.partition)) {
+    for (LogDirectory& other : ports_.directories) {
+      ReplicaRecord record = other.replicas().find(key);
+      if (record.integrity == LogIntegrity::intact) record = {.purged_end = record.purged_end};
+      if (record != ReplicaRecord()) directory.replicas().set(key, record);
+    }
+  }
+  const ReplicaRecord facts = directory.previous_run().settle(
+      key, log.files().directory(), log.log_end(), log.config()->cleanup_compact);
+  log.compaction().purged().raise_end(facts.purged_end);
+  return facts.integrity;
+}
+
+// Drops the facts of the last shutdown, and the records of logs that are gone.
+void DirectoryLoader::renew_records(LogDirectory& directory) {
+  std::map<ReplicaKey, ReplicaRecord> current;
+  ReplicaFile& file = directory.replicas();
+  for (const PartitionLogPtr& log : ports_.logs.all_in(directory)) {
+    StateLock lock(*log->mutex);
+    if (log->record() != ReplicaRecord()) current[replica_key(*log->log)] = log->record();
+  }
+  for (const auto& [key, record] : current) file.set(key, record);
+  for (const ReplicaKey& key : file.keys()) {
+    const FutureLogPtr future = ports_.logs.find_future(key.partition);
+    if (current.contains(key) || (future && future->health == directory.health())) continue;
+    const ReplicaRecord stored = file.find(key);
+    if (!ports_.logs.is_offline(key.partition))
+      file.erase(key);
+    else if (stored.integrity == LogIntegrity::intact)
+      file.set(key, {.purged_end = stored.purged_end});
+  }
+  file.change_header([](DirectoryHeader& header) { header.was_damaged = false; });
+  (void)file.sync();  // A full disk must not stop the start.
 }
 
 void DirectoryLoader::finish_directory(LogDirectory& directory) {
@@ -278,6 +313,8 @@ void DirectoryLoader::finish() {
     report.notes = std::move(notes_);
     refusal = std::move(refusal_);
   }
+  for (LogDirectory& directory : ports_.directories)
+    if (!refusal && !directory.offline()) renew_records(directory);
   report.partitions = ports_.logs.all()->size();
   report.offline_logs = ports_.logs.offline_logs();
   std::string reasons;

@@ -16,11 +16,6 @@ std::optional<Offset> checkpointed_offset(const Log& log, Checkpoint which) {
                  : std::nullopt;
     case Checkpoint::first_dirty:
       return log.compaction().first_dirty();
-    case Checkpoint::purged_end:
-      if (log.compaction().purged().end().value == 0) return std::nullopt;
-      return log.compaction().purged().end();
-    case Checkpoint::intact_end:
-      return log.log_end();
   }
   return std::nullopt;
 }

@@ -17,7 +17,7 @@ Log::Log(Disk& disk, Opening opening)
       producers_({config_->producers_max, config_->producer_id_expiration_ms}) {
   compaction_.set_first_dirty(opening.first_dirty);
   // Kafka and earlier releases do not record what they purge, but it lies in the compacted part.
-  compaction_.purged().raise_end(std::max(opening.purged_end, opening.first_dirty.value_or(Offset(0))));
+  compaction_.purged().raise_end(opening.first_dirty.value_or(Offset(0)));
 }
 
 Log::~Log() = default;

@@ -63,7 +63,6 @@ class Log {
     bool is_elsewhere = false;        // DirectoryEntry::is_elsewhere
     bool has_recovery_point = false;  // the checkpoint has an entry for this log
     std::shared_ptr<OpenSegments> open_segments;  // nullptr: no bound
-    Offset purged_end{0};             // see PurgedRecords
   };
   // What was done to open the log.
   struct Recovery {

@@ -13,6 +13,7 @@ namespace quokka {
 LogDirectories::LogDirectories(Disk& disk, Pool& pool, Loop& loop, Random& random,
                                Settings settings)
     : disk_(disk),
+      loop_(loop),
       random_(random),
       settings_(std::move(settings)),
       scheduler_(pool, loop),
@@ -57,6 +58,8 @@ Result<LogDirectories::Identity> LogDirectories::open() {
                                                   std::to_string(identity.broker_id->value)};
     if (meta.cluster_id) identity.cluster_id = meta.cluster_id;
     if (meta.broker_id) identity.broker_id = meta.broker_id;
+    const MetadataStamp stamp = directory.replicas().header().stamp;
+    if (stamp.count > identity.stamp.count) identity.stamp = stamp;
     identity.has_unowned_logs |= directory.has_unowned_logs();
     identity.has_empty_directory |= directory.is_empty();
     if (&directory == &directories_.front()) identity.first_place = directory.lock_place();
@@ -158,7 +161,10 @@ void LogDirectories::start_timers(LogDirectory& directory) {
   const auto checkpoint_every = [&](Duration interval, Checkpoint which) {
     every(interval, [&upkeep, which] { upkeep.write_checkpoint(which); });
   };
-  every(Duration::seconds(1), [&upkeep] { upkeep.tend_descriptors(); });
+  every(Duration::seconds(1), [&upkeep] {
+    upkeep.tend_descriptors();
+    upkeep.directory().replicas().sync_soon(upkeep.pool());
+  });
   every(DirectorySpace::kProbeInterval, [this, &upkeep] {
     upkeep.tend_space();
     upkeep_.retry_truncations(upkeep.directory());
@@ -183,6 +189,48 @@ void LogDirectories::start_timers(LogDirectory& directory) {
   scheduler_.run_every(upkeep.pool(), settings_.initial_delay, settings_.retention_interval,
                        [this, &upkeep] { upkeep.apply_retention(scheduler_.wall_now()); });
   every(settings_.producer_expiry_interval, [&upkeep] { upkeep.expire_producers(); });
+}
+
+void LogDirectories::store_stamp(const MetadataStamp& stamp, Function<void(Status)> done) {
+  store_header([&](DirectoryHeader& header) { header.stamp = stamp; }, std::move(done));
+}
+
+std::vector<Uuid> LogDirectories::promoted_mirrors() {
+  std::vector<Uuid> all;
+  for (LogDirectory& directory : directories_)
+    add_promoted_mirrors(all, directory.replicas().header().promoted_mirrors);
+  return all;
+}
+
+void LogDirectories::store_promoted_mirrors(const std::vector<Uuid>& added,
+                                            Function<void(Status)> done) {
+  std::vector<Uuid> all = promoted_mirrors();
+  add_promoted_mirrors(all, added);
+  store_header([&](DirectoryHeader& header) { header.promoted_mirrors = all; }, std::move(done));
+}
+
+void LogDirectories::store_header(const std::function<void(DirectoryHeader&)>& change,
+                                  Function<void(Status)> done) {
+  struct Writes {
+    Function<void(Status)> done;
+    size_t left = 0;
+  };
+  const auto writes = std::make_shared<Writes>(Writes{std::move(done)});
+  const auto on_written = [writes, &loop = loop_](Status status) {
+    loop.post([writes, status = std::move(status)] {
+      if ((--writes->left == 0 || status.ok()) && writes->done)
+        std::exchange(writes->done, nullptr)(status);
+    });
+  };
+  for (LogDirectory& directory : directories_) {
+    directory.replicas().change_header(change);
+    if (directory.offline() || directory.health()->hangs()) continue;
+    ++writes->left;
+    directory.replicas().sync_soon(upkeep_.of(directory.health()).pool(), on_written);
+  }
+  if (writes->left > 0) return;
+  writes->left = 1;
+  on_written(Error{ErrorCode::KAFKA_STORAGE_ERROR, "all log directories are offline or hang"});
 }
 
 void LogDirectories::set_reserve(std::optional<int64_t> bytes) {
@@ -245,6 +293,7 @@ void LogDirectories::close() {
       directory.mark_clean_shutdown();
       directory.remove_lock_file();
     }
+    (void)directory.replicas().sync();  // A pending write must not outlast the lock.
     directory.unlock();
   }
 }

@@ -60,6 +60,7 @@ class LogDirectories {
     // Some directory has neither meta.properties nor partitions. It is either new or the mount
     // point of a missing disk.
     bool has_empty_directory = false;
+    MetadataStamp stamp{};  // the one with the highest count among the online directories
   };
   // For DescribeLogDirs.
   struct DirectoryView {
@@ -114,6 +115,13 @@ class LogDirectories {
   // Loop. Starts the periodic tasks. `on_offline` runs on the loop when a directory fails.
   void start(Function<void(const Failed&)> on_offline);
 
+  // --- Loop, between bind_identity() and close(). These functions write to every online directory
+  // that does not hang. `done` runs on the loop, also after stop(), as soon as the first directory
+  // has the change durably, or when all have failed.
+  // A directory ignores a stamp whose count is below that of its own.
+  void store_stamp(const MetadataStamp& stamp, Function<void(Status)> done);
+  void store_promoted_mirrors(const std::vector<Uuid>& added, Function<void(Status)> done);
+
   // --- Any thread.
   // Sets quokka.log.dir.reserve.bytes.
   void set_reserve(std::optional<int64_t> bytes);
@@ -121,6 +129,8 @@ class LogDirectories {
   LogUpkeep& upkeep() { return upkeep_; }
   LogMoves& moves() { return moves_; }
   DeletionHold& deletion_hold() { return deletion_hold_; }
+  // After load(). It includes the ids that are still being stored.
+  std::vector<Uuid> promoted_mirrors();
   std::vector<DirectoryHealthPtr> directories() const;
   // Returns true if any directory is offline. A partition that is not found may then be in that
   // directory, and must not be created elsewhere.
@@ -138,9 +148,12 @@ class LogDirectories {
 
  private:
   Status refuse_duplicates();
+  void store_header(const std::function<void(DirectoryHeader&)>& change,
+                    Function<void(Status)> done);
   void start_timers(LogDirectory& directory);
 
   Disk& disk_;
+  Loop& loop_;
   Random& random_;
   Settings settings_;
   // In the order of log.dirs. No element is added or removed after construction.

@@ -133,7 +133,7 @@ TEST(LogDirectories, ADirectoryIsPreparedAndClosedAsKafkaDoes) {
   EXPECT_EQ(meta->cluster_id, kCluster);
   EXPECT_EQ(meta->broker_id, BrokerId(1));
   EXPECT_EQ(meta->version, 0);
-  EXPECT_EQ(**disk.read_file("/a/.kafka_cleanshutdown"), R"({"version":0,"brokerEpoch":-1})");
+  EXPECT_EQ(**disk.read_file("/a/.kafka_cleanshutdown"), R"({"version":0,"brokerEpoch":-1,"quokkaReplicas":1})");
   EXPECT_FALSE(*disk.exists("/a/.lock"));
   EXPECT_EQ(**disk.read_file("/a/recovery-point-offset-checkpoint"), "0\n1\nt 3 1\n");
   EXPECT_EQ(**disk.read_file("/a/replication-offset-checkpoint"), "0\n1\nt 3 1\n");
@@ -830,7 +830,7 @@ TEST(LogDirectories, StrayFutureAndForeignDirectoriesAreNotTakenForPartitions) {
   life.start();
   EXPECT_EQ((*life.report)->partitions, 1u);
   EXPECT_EQ((*life.report)->notes.size(), 4u);  // the stray, lost+found, t-x, ..-0
-  ASSERT_TRUE(life.directories.logs().set_aside_stray({"t", PartitionIndex(0)}).ok());
+  ASSERT_TRUE(life.directories.logs().set_aside({"t", PartitionIndex(0)}, StrayReason::topic_replaced).ok());
   life.advance(Duration::seconds(120));
   const auto entries = disk.list("/a");
   EXPECT_EQ(std::count_if(entries->begin(), entries->end(), [](const auto& entry) { return entry.name.ends_with("-stray"); }), 2);
@@ -918,7 +918,7 @@ TEST(LogDirectories, ALogThatIsOfflineGoesWithItsTopicOrIsSetAside) {
   ASSERT_EQ((*life.report)->offline_logs.size(), 2u);
   EXPECT_EQ(life.directories.logs().create(kT0, Uuid::from_random(2, 2), life.config_).code(), ErrorCode::INCONSISTENT_TOPIC_ID)
       << "it is another topic's";
-  ASSERT_TRUE(life.directories.logs().set_aside_stray(kT0).ok());
+  ASSERT_TRUE(life.directories.logs().set_aside(kT0, StrayReason::topic_replaced).ok());
   EXPECT_TRUE(life.directories.logs().create(kT0, Uuid::from_random(2, 2), life.config_).ok());
   ASSERT_TRUE(life.directories.logs().remove(kT1).ok());
   EXPECT_FALSE(life.directories.logs().is_offline(kT1));

@@ -14,9 +14,6 @@ constexpr std::string_view kRecoveryPoints = "recovery-point-offset-checkpoint";
 constexpr std::string_view kHighWatermarks = "replication-offset-checkpoint";
 constexpr std::string_view kLogStarts = "log-start-offset-checkpoint";
 constexpr std::string_view kFirstDirtyOffsets = "cleaner-offset-checkpoint";
-constexpr std::string_view kIntactEnds = "quokka-intact-offset-checkpoint";
-constexpr std::string_view kPurgedEnds = "quokka-purged-offset-checkpoint";
-constexpr char kStartCount[] = "quokka-start-count";
 
 }  // namespace
 
@@ -27,9 +24,7 @@ LogDirectory::LogDirectory(Disk& disk, const std::string& path)
       checkpoints_{{{disk, path, kRecoveryPoints},
                     {disk, path, kHighWatermarks},
                     {disk, path, kLogStarts},
-                    {disk, path, kFirstDirtyOffsets, CheckpointFile::WhenEmpty::leave_out},
-                    {disk, path, kIntactEnds, CheckpointFile::WhenEmpty::leave_out},
-                    {disk, path, kPurgedEnds, CheckpointFile::WhenEmpty::leave_out}}} {}
+                    {disk, path, kFirstDirtyOffsets, CheckpointFile::WhenEmpty::leave_out}}} {}
 
 void LogDirectory::on_error(const Error& error) {
   if (!health_->note_shortage(error)) return health_->fail(error.message);
@@ -62,6 +57,8 @@ Status LogDirectory::open() {
   } else if (is_there) {
     if (auto status = read_identity(**text); !status) return status;
   }
+  if (auto status = replicas_.read(); !status)
+    return status.code() == ErrorCode::UNSUPPORTED_VERSION ? status : go_offline(status.error());
   if (meta_.broker_id) return {};
   const auto entries = disk_.list(path());
   if (!entries) return go_offline(entries.error());
@@ -112,20 +109,12 @@ Status LogDirectory::bind_identity(const std::string& cluster_id, BrokerId broke
   return {};
 }
 
-// The stored count is too high after ZooKeeper was restored, which says nothing about the disk.
-bool LogDirectory::has_previous_start_count() const {
-  if (!start_count_) return true;
-  const auto text = disk_.read_file(path() + "/" + kStartCount);
-  const auto stored = text ? number_in<int32_t>(trimmed(text->value_or(""))) : std::nullopt;
-  return stored && *stored >= *start_count_ - 1;
-}
-
 Result<std::vector<std::string>> LogDirectory::begin_loading(
     const std::vector<DirectoryEntry>& entries) {
   was_clean_ = std::any_of(entries.begin(), entries.end(), [](const auto& entry) {
     return entry.name == kCleanShutdownMark && !entry.is_directory;
   });
-  is_current_ = was_clean_ && has_previous_start_count();
+  if (auto status = previous_run_.read(start_count_); !status) return status.error();
   if (was_clean_) {
     if (auto status =
             guard_on("H59 a") ? disk_.remove(path() + "/" + kCleanShutdownMark) : Status();
@@ -150,9 +139,9 @@ bool LogDirectory::is_unfinished(std::string_view name) {
   if (name == DirectorySpace::kProbeFile) return true;
   if (!name.ends_with(".tmp")) return false;
   name.remove_suffix(4);
-  if (name == kCleanShutdownMark || name == "meta.properties" || name == kStartCount) return true;
-  const auto names = {kRecoveryPoints,    kHighWatermarks, kLogStarts,
-                      kFirstDirtyOffsets, kIntactEnds,     kPurgedEnds};
+  if (name == kCleanShutdownMark || name == "meta.properties" || name.starts_with("quokka-"))
+    return true;
+  const auto names = {kRecoveryPoints, kHighWatermarks, kLogStarts, kFirstDirtyOffsets};
   return std::any_of(names.begin(), names.end(), [&](std::string_view checkpoint) {
     if (!name.starts_with(checkpoint)) return false;
     const std::string_view rest = name.substr(checkpoint.size());
@@ -170,10 +159,13 @@ void LogDirectory::renew_lock() {
 }
 
 void LogDirectory::mark_clean_shutdown() {
-  if (start_count_ && (loaded_ || is_current_))
-    (void)disk_.replace_file(path() + "/" + kStartCount,
-                             bytes_of(std::to_string(*start_count_) + "\n"));
-  (void)disk_.replace_file(path() + "/" + kCleanShutdownMark, bytes_of(kCleanShutdownContent));
+  const bool has_records = loaded_ || previous_run_.closed_the_table();
+  if (start_count_ && (loaded_ || previous_run_.is_current()))
+    replicas_.change_header([&](DirectoryHeader& header) { header.start_count = *start_count_; });
+  if (!replicas_.sync()) return;
+  (void)disk_.replace_file(
+      path() + "/" + kCleanShutdownMark,
+      bytes_of(has_records ? kCleanShutdownWithRecords : kCleanShutdownContent));
 }
 
 void LogDirectory::remove_lock_file() { (void)disk_.remove(path() + "/.lock"); }

@@ -15,6 +15,8 @@
 #include "broker/log/checkpoints.h"
 #include "broker/log/directory_health.h"
 #include "broker/log/pending_removals.h"
+#include "broker/log/previous_run.h"
+#include "broker/log/replica_file.h"
 #include "protocol/base/mutex.h"
 
 namespace quokka {
@@ -25,14 +27,11 @@ enum class Checkpoint {
   high_watermark,
   log_start,
   first_dirty,
-  intact_end,  // the log end offset of each intact log, written at a clean shutdown
-  purged_end,  // see PurgedRecords
 };
-inline constexpr size_t kCheckpointKinds = 6;
-// The checkpoints that are kept current while the broker runs.
+inline constexpr size_t kCheckpointKinds = 4;
 inline constexpr std::array kRunningCheckpoints{Checkpoint::recovery_point,
                                                 Checkpoint::high_watermark, Checkpoint::log_start,
-                                                Checkpoint::first_dirty, Checkpoint::purged_end};
+                                                Checkpoint::first_dirty};
 
 class LogDirectory {
  public:
@@ -49,12 +48,14 @@ class LogDirectory {
   bool take_failure() { return offline() && !reported_.exchange(true); }
   CheckpointFile& checkpoint(Checkpoint which) { return checkpoints_[static_cast<size_t>(which)]; }
 
+  ReplicaFile& replicas() { return replicas_; }
   PendingRemovals& removals() { return removals_; }
 
   // --- Start-up, on one thread, in this order.
   // Creates and locks the directory and reads meta.properties. A directory that cannot be read or
   // written goes offline. An error must abort start-up. It means that another process holds the
-  // lock, or that meta.properties is invalid or belongs to a KRaft broker.
+  // lock, that meta.properties is invalid or belongs to a KRaft broker, or that quokka-replicas has
+  // a newer format.
   Status open();
   // The content of meta.properties. This function and the next three are valid after open().
   const MetaProperties& meta() const { return meta_; }
@@ -73,8 +74,7 @@ class LogDirectory {
   // are loaded without it.
   Result<std::vector<std::string>> begin_loading(const std::vector<DirectoryEntry>& entries);
   bool was_clean() const { return was_clean_; }  // the last shutdown was clean
-  // The clean shutdown ended the broker's previous run, and not an earlier one as in a snapshot.
-  bool is_current() const { return is_current_; }
+  const PreviousRun& previous_run() const { return previous_run_; }
   void finish_loading() { loaded_ = true; }
 
   // Returns true if `name` is a temporary file left by an interrupted atomic write, for example of
@@ -93,7 +93,6 @@ class LogDirectory {
 
  private:
   Status read_identity(std::string_view text);
-  bool has_previous_start_count() const;
 
   Disk& disk_;
   const DirectoryHealthPtr health_;
@@ -101,13 +100,14 @@ class LogDirectory {
   std::atomic<bool> reported_{false};                         // the failure has been reported
   std::atomic<bool> loaded_{false};
   PendingRemovals removals_;
+  ReplicaFile replicas_{disk_, *health_};
 
   // Written at start-up by one thread, constant while logs are loaded and afterwards.
   MetaProperties meta_;
   bool has_unowned_logs_ = false;
   bool is_empty_ = false;
   bool was_clean_ = false;
-  bool is_current_ = false;
+  PreviousRun previous_run_{disk_, path(), replicas_};
   std::optional<int32_t> start_count_;
 
   Mutex mutex_;

@@ -227,13 +227,16 @@ Result<LogMoves::Outcome> LogMoves::take_place(Move& move) {
 // Does the slow parts of the replacement in advance, while the original is still being flushed.
 Status LogMoves::prepare(Move& move) {
   if (auto status = move.copying.flush(); !status) return status;
-  if (move.is_prepared) return {};
+  ReplicaFile& records = ports_.logs.directory_of(move.future->health).replicas();
+  const ReplicaKey key = replica_key(move.future->log());
   std::string original;
   {
     MutexLock lock(*move.original->mutex);
     original = move.original->log->files().directory();
     move.future->log().compaction().purged() = move.original->log->compaction().purged();
+    records.set(key, move.original->record());
   }
+  if (auto status = records.sync(key); !status || move.is_prepared) return status;
   // If the original once replaced another log, remove its marker file first. Otherwise the two logs
   // could name each other as replaced.
   const std::string file = "/" + std::string(kReplacedDirectories);
@@ -304,10 +307,8 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
 
 void LogMoves::finish(Move& move, Log& replaced) {
   const std::string from = replaced.files().health()->path();
-  // A follower may have learned of more purged records since prepare().
-  if (!ports_.logs.write_checkpoint(ports_.logs.directory_of(move.original->health()),
-                                    Checkpoint::purged_end))
-    ports_.upkeep.report_failures();
+  // The record may have changed since prepare().
+  if (!ports_.upkeep.store_record(move.original)) ports_.upkeep.report_failures();
   if (const Status removed = ports_.logs.remove_replaced(replaced); !removed)
     return ports_.upkeep.report_failures();
   std::string directory;

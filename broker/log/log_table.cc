@@ -247,6 +247,34 @@ Result<PartitionLogPtr> LogTable::create(const TopicPartition& partition,
   return changing_logs().emplace(partition, std::move(created)).first->second;
 }
 
+// The directory of a log is not chosen yet, so all directories get its record for the time being.
+void LogTable::expect_recreated(std::set<ReplicaKey> keys) {
+  for (LogDirectory& directory : directories_) {
+    ReplicaFile& file = directory.replicas();
+    for (const ReplicaKey& key : keys)
+      file.set(key, {LogIntegrity::recreated, file.find(key).purged_end});
+  }
+  {
+    MutexLock lock(mutex_);
+    expected_recreated_.swap(keys);
+  }
+  for (const ReplicaKey& key : keys) {
+    const PartitionLogPtr log = find(key.partition);
+    for (LogDirectory& directory : directories_)
+      if (log && !is_in(*log, directory)) directory.replicas().erase(key);
+  }
+}
+
+Status LogTable::store_first_record(LogDirectory& directory, const ReplicaKey& key) {
+  ReplicaRecord record;
+  {
+    MutexLock lock(mutex_);
+    if (expected_recreated_.contains(key)) record.integrity = LogIntegrity::recreated;
+  }
+  directory.replicas().set(key, record);
+  return directory.replicas().sync(key);
+}
+
 void LogTable::prepare(const std::vector<NewLog>& logs) {
   Placement placement(disk_, directories_, std::nullopt);
   if (placement.has_choice()) {
@@ -267,6 +295,10 @@ void LogTable::prepare(const std::vector<NewLog>& logs) {
     const auto news = by_directory.find(&directory);
     if (news == by_directory.end()) continue;
     const auto pending = directory.health()->activity().compound.begin();
+    const auto is_recorded = [&](const NewLog* each) {
+      return store_first_record(directory, {each->partition, each->topic.topic_id}).ok();
+    };
+    if (!std::ranges::all_of(news->second, is_recorded)) continue;
     const auto made = make_durable_directories(directory.path(), news->second);
     MutexLock lock(mutex_);
     for (const NewLog* each : made) prepared_[each->partition] = &directory;
@@ -381,6 +413,8 @@ Result<std::unique_ptr<Log>> LogTable::create_in(LogDirectory& directory, const 
     directory.on_error(error);
     return abandoned(error);
   };
+  const ReplicaKey key{partition, topic ? topic->topic_id : TopicId()};
+  if (auto status = store_first_record(directory, key); !status) return abandoned(status.error());
   if (auto status = is_prepared ? Status() : disk_.make_directories(path); !status) {
     // If something else has that name, the disk is not at fault.
     if (const auto taken = disk_.exists(path); taken && *taken)
@@ -412,12 +446,30 @@ Status LogTable::remove(const TopicPartition& partition) {
   return path ? Status() : path.error();
 }
 
-Result<std::string> LogTable::set_aside_stray(const TopicPartition& partition) {
-  return rename_away(partition, DirectoryName::Kind::stray);
+Result<std::string> LogTable::set_aside(const TopicPartition& partition, StrayReason reason,
+                                        std::optional<Offset> from) {
+  const Result<Paths> paths =
+      from ? copy_away(partition, *from) : rename_away(partition, DirectoryName::Kind::stray);
+  if (!paths) return paths.error();
+  for (const std::string& path : *paths) note_stray(partition, path, reason, from);
+  return paths->empty() ? std::string() : paths->front();
 }
 
-Result<std::string> LogTable::rename_away(const TopicPartition& partition,
-                                          DirectoryName::Kind kind) {
+// A directory without a note counts as a possible only copy, so a failure here endangers nothing.
+void LogTable::note_stray(const TopicPartition& partition, const std::string& path,
+                          StrayReason reason, std::optional<Offset> from) {
+  const std::string note = encode_stray_note({reason, scheduler_.wall_now()});
+  const Status noted = disk_.replace_file(path + "/" + std::string(kStrayNoteFile), bytes_of(note));
+  if (!noted) log_warn("Cannot record why {} exists: {}", path, noted.error().message);
+  log_warn(
+      "The log of {}{} was set aside as {}: {}. To recover or remove the records, run "
+      "`quokka stray --directory {}`",
+      partition, from ? " from offset " + std::to_string(from->value) + " on" : "", path,
+      describe(reason), path);
+}
+
+Result<LogTable::Paths> LogTable::rename_away(const TopicPartition& partition,
+                                              DirectoryName::Kind kind) {
   give_up_future(partition);
   PartitionLogPtr log;
   std::optional<OfflineLog> offline;
@@ -436,12 +488,12 @@ Result<std::string> LogTable::rename_away(const TopicPartition& partition,
     }
   }
   if (log) return rename_log(log, kind);
-  Result<std::string> paths = rename_offline(*offline, kind);
+  Result<Paths> paths = rename_offline(*offline, kind);
   if (!paths) add_offline(*std::move(offline));
   return paths;
 }
 
-Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind) {
+Result<LogTable::Paths> LogTable::rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind) {
   const auto pending = log->health()->activity().compound.begin();
   end_flushes(log);
   // The log is fenced now, so a future log can no longer replace it.
@@ -457,7 +509,11 @@ Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryNa
     topic = log->log->topic().metadata();
   }
   const Status status = rename_marked(*place, log->partition, path, config->file_delete_delay_ms);
-  if (status.ok()) return path;
+  if (status.ok()) {
+    const ReplicaKey key{log->partition, topic ? topic->topic_id : TopicId()};
+    directory_of(log->health()).replicas().erase(key);
+    return Paths{path};
+  }
   // The directory stays online, so the log must stay known until a later rename succeeds.
   const Result<bool> is_left = disk_.exists(place->directory());
   if (status.code() == kOutOfSpace && place->directory() != path && is_left && *is_left)
@@ -466,8 +522,8 @@ Result<std::string> LogTable::rename_log(const PartitionLogPtr& log, DirectoryNa
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
 }
 
-Result<std::string> LogTable::rename_offline(const OfflineLog& log, DirectoryName::Kind kind) {
-  std::string paths;
+Result<LogTable::Paths> LogTable::rename_offline(const OfflineLog& log, DirectoryName::Kind kind) {
+  Paths paths;
   for (const std::string& path : log.paths) {
     const std::string after =
         parent_directory(path) + "/" + marked_directory_name(log.partition, draw_unique(), kind);
@@ -476,7 +532,7 @@ Result<std::string> LogTable::rename_offline(const OfflineLog& log, DirectoryNam
             rename_marked(place, log.partition, after, log.config->file_delete_delay_ms);
         !status)
       return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
-    paths += (paths.empty() ? "" : ", ") + after;
+    paths.push_back(after);
   }
   return paths;
 }
@@ -498,7 +554,9 @@ Status LogTable::rename_marked(LogPlace& place, const TopicPartition& partition,
   return {};
 }
 
-Result<std::string> LogTable::keep_records(const PartitionLogPtr& log, Offset from) {
+Result<LogTable::Paths> LogTable::copy_away(const TopicPartition& partition, Offset from) {
+  const PartitionLogPtr log = find(partition);
+  if (!log) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "there is no log of " + partition.str()};
   const std::string path =
       log->health()->path() + "/" +
       marked_directory_name(log->partition, draw_unique(), DirectoryName::Kind::stray);
@@ -506,7 +564,7 @@ Result<std::string> LogTable::keep_records(const PartitionLogPtr& log, Offset fr
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, "log directory " + log->health()->path() +
                                                      " has no room for a copy of the records"};
   const Status copied = copy_records(disk_, log, from, path);
-  if (copied) return path;
+  if (copied) return Paths{path};
   // The caller retries, and a partial copy from every attempt would fill the disk.
   (void)disk_.remove_tree(path);
   return copied.error();
@@ -528,14 +586,13 @@ OffsetCheckpoint LogTable::collect(LogDirectory& directory, Checkpoint which) co
   const auto logs = all();
   for (const PartitionLogPtr& each : *logs) {
     if (!is_in(*each, directory)) continue;
-    if (which == Checkpoint::intact_end && each->integrity != LogIntegrity::intact) continue;
     MutexLock lock(*each->mutex);
     if (const auto offset = checkpointed_offset(*each->log, which))
       offsets.insert_or_assign(offsets.end(), each->partition, *offset);
   }
   // The offsets of an OfflineLog are kept until an operator repairs it. Its recovery point is
   // dropped, because the whole log must be recovered after the repair.
-  if (which == Checkpoint::recovery_point || which == Checkpoint::intact_end) return offsets;
+  if (which == Checkpoint::recovery_point) return offsets;
   MutexLock lock(mutex_);
   for (const auto& [partition, log] : offline_logs_) {
     const auto is_here = [&](const std::string& path) {
@@ -600,10 +657,15 @@ bool LogTable::close_all_in(LogDirectory& directory) {
     if (auto status = each->log().flusher().close(); !status) closed = false;
     each->update_view();
   }
+  for (const PartitionLogPtr& each : logs) {
+    MutexLock lock(*each->mutex);
+    ReplicaRecord record{each->integrity, each->record().purged_end};
+    if (record.integrity != LogIntegrity::unverified) record.closed_end = each->log->log_end();
+    directory.replicas().set(replica_key(*each->log), record);
+  }
   return closed && write_checkpoint(directory, Checkpoint::recovery_point).ok() &&
          write_checkpoint(directory, Checkpoint::high_watermark).ok() &&
-         write_checkpoint(directory, Checkpoint::log_start).ok() &&
-         write_checkpoint(directory, Checkpoint::intact_end).ok();
+         write_checkpoint(directory, Checkpoint::log_start).ok();
 }
 
 void LogTable::add(const PartitionLogPtr& log) {

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,14 +24,9 @@
 #include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/serial.h"
+#include "protocol/records/stray_note.h"
 
 namespace quokka {
-
-// This text is appended to log messages about stray partitions.
-inline constexpr std::string_view kHowToReadStray =
-    "To read them: create a topic whose only replica is on this broker, stop the broker, replace "
-    "the directory of the new partition by this one, "
-    "delete partition.metadata in it if there is one, and start the broker";
 
 // A partition whose log is unusable although its log directory is online: the log is damaged,
 // unreadable or present in two directories. Its files are left untouched and it is reported as an
@@ -99,6 +95,10 @@ class LogTable {
   Result<PartitionLogPtr> create(const TopicPartition& partition,
                                  const std::optional<PartitionMetadata>& topic, LogConfigPtr config,
                                  const std::optional<std::string>& directory = std::nullopt);
+  // Names the logs that will lack records of their partitions if prepare() or create() makes them.
+  // Their `recreated` records are then durable before their directories exist, with one write for
+  // all. Each call ends the previous one, so the caller passes an empty set when it has finished.
+  void expect_recreated(std::set<ReplicaKey> keys) EXCLUDES(mutex_);
   // Creates the missing directories of many logs at once, ahead of the calls to create(). A single
   // log costs three fsyncs of several milliseconds each, and a topic may have ten thousand
   // partitions; this function needs two syncs for the whole batch. Failures are left to create(). A
@@ -110,12 +110,11 @@ class LogTable {
   // Renames the directory immediately and removes it after file.delete.delay.ms. Fails with
   // UNKNOWN_TOPIC_OR_PARTITION if there is no log.
   Status remove(const TopicPartition& partition);
-  // Renames the directory and keeps it, because the topic of the log does not exist any more.
-  // Returns the new path.
-  Result<std::string> set_aside_stray(const TopicPartition& partition);
-  // Copies the records at and above `from` into a directory that is named like a stray partition,
-  // and returns its path. The log must not be truncated during the call.
-  Result<std::string> keep_records(const PartitionLogPtr& log, Offset from);
+  // Keeps records in a -stray directory, stores and logs the reason, and returns the path. Without
+  // `from`, the whole log is renamed and leaves the table. With it, the records from that offset on
+  // are copied, and the log must not be truncated during the call.
+  Result<std::string> set_aside(const TopicPartition& partition, StrayReason reason,
+                                std::optional<Offset> from = std::nullopt);
   // Writes the offsets of all logs in the directory. They are durable when this returns
   // successfully.
   Status write_checkpoint(LogDirectory& directory, Checkpoint which);
@@ -171,6 +170,8 @@ class LogTable {
   // Returns an empty list if anything fails.
   std::vector<const NewLog*> make_durable_directories(const std::string& parent,
                                                       const std::vector<const NewLog*>& logs);
+  // Durably replaces the record that an earlier log may have left with that of a new log.
+  Status store_first_record(LogDirectory& directory, const ReplicaKey& key) EXCLUDES(mutex_);
   // nullptr if the log was not prepared.
   LogDirectory* take_prepared(const TopicPartition& partition) EXCLUDES(mutex_);
   Result<std::unique_ptr<Log>> create_in(LogDirectory& directory, const std::string& name,
@@ -187,9 +188,13 @@ class LogTable {
                           const std::vector<std::string>& all);
   OffsetCheckpoint collect(LogDirectory& directory, Checkpoint which) const EXCLUDES(mutex_);
   Status forget_in_checkpoints(LogDirectory& directory, const TopicPartition& partition);
-  Result<std::string> rename_away(const TopicPartition& partition, DirectoryName::Kind kind);
-  Result<std::string> rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind);
-  Result<std::string> rename_offline(const OfflineLog& log, DirectoryName::Kind kind);
+  using Paths = std::vector<std::string>;  // An OfflineLog may have several directories.
+  Result<Paths> copy_away(const TopicPartition& partition, Offset from);
+  Result<Paths> rename_away(const TopicPartition& partition, DirectoryName::Kind kind);
+  Result<Paths> rename_log(const PartitionLogPtr& log, DirectoryName::Kind kind);
+  Result<Paths> rename_offline(const OfflineLog& log, DirectoryName::Kind kind);
+  void note_stray(const TopicPartition& partition, const std::string& path, StrayReason reason,
+                  std::optional<Offset> from = std::nullopt);
   Status rename_marked(LogPlace& place, const TopicPartition& partition, const std::string& after,
                        int64_t delete_delay_ms);
   Uuid draw_unique();
@@ -209,6 +214,7 @@ class LogTable {
   std::map<TopicPartition, OfflineLog> offline_logs_ GUARDED_BY(mutex_);
   // The logs that prepare() has set up and create() has not used yet.
   std::map<TopicPartition, LogDirectory*> prepared_ GUARDED_BY(mutex_);
+  std::set<ReplicaKey> expected_recreated_ GUARDED_BY(mutex_);
   std::map<std::string, Serial> removals_ GUARDED_BY(mutex_);  // by log directory
 };
 

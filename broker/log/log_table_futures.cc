@@ -92,6 +92,7 @@ Status LogTable::remove_replaced(Log& log) {
   const Status status = rename_marked(*log.files().place(), log.files().partition(), path,
                                       log.config()->file_delete_delay_ms);
   if (!status) directory_of(log.files().health()).on_error(status.error());
+  if (status) directory_of(log.files().health()).replicas().erase(replica_key(log));
   return status;
 }
 
@@ -108,6 +109,8 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
     return PartitionLogPtr();
   }
   Log& log = future->log();
+  if (auto stored = directory_of(future->health).replicas().sync(replica_key(log)); !stored)
+    return stored.error();
   const std::string path = future->health->path() + "/" + partition.str();
   Status status = log.files().place()->rename(disk_, path);
   if (status) status = disk_.sync_directory(future->health->path());
@@ -195,6 +198,8 @@ void LogTable::remove_replaced_by(const TopicPartition& partition, const std::st
         "Removed the log in {}, whose place the one in {} had taken when the broker ended: it was "
         "renamed to {}",
         replaced, path, after);
+    if (kind == DirectoryName::Kind::stray)
+      note_stray(partition, after, StrayReason::topic_replaced);
   }
 }
 

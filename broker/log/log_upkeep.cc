@@ -96,11 +96,33 @@ Status LogUpkeep::sync_truncation(const PartitionLogPtr& log) {
   }
   // A truncation can lower the log start offset, and a stale one would hide records after a crash.
   // The records that will be appended at the truncated offsets must count as dirty.
-  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::log_start,
-                                 Checkpoint::first_dirty, Checkpoint::purged_end})
+  for (const Checkpoint which :
+       {Checkpoint::recovery_point, Checkpoint::log_start, Checkpoint::first_dirty})
     if (auto status = logs_.write_checkpoint(logs_.directory_of(log->health()), which); !status)
       return status;
-  return {};
+  return store_record(log);
+}
+
+std::pair<LogDirectory*, ReplicaKey> LogUpkeep::update_record(const PartitionLogPtr& log) {
+  StateLock lock(*log->mutex);
+  LogDirectory& directory = logs_.directory_of(log->health());
+  const ReplicaKey key = replica_key(*log->log);
+  // The key of a deleted log may belong to its successor by now.
+  if (!log->log->files().fenced()) directory.replicas().set(key, log->record());
+  return {&directory, key};
+}
+
+Status LogUpkeep::store_record(const PartitionLogPtr& log) {
+  const auto [directory, key] = update_record(log);
+  return directory->replicas().sync(key);
+}
+
+void LogUpkeep::store_record_soon(const PartitionLogPtr& log) {
+  const auto [directory, key] = update_record(log);
+  if (directory->replicas().is_durable(key) || directory->health()->hangs()) return;
+  scheduler_.post([&upkeep = of(directory->health())] {
+    upkeep.directory().replicas().sync_soon(upkeep.pool());
+  });
 }
 
 void LogUpkeep::retry_truncations(const LogDirectory& directory) {
@@ -117,19 +139,9 @@ void LogUpkeep::retry_truncations(const LogDirectory& directory) {
 Status LogUpkeep::record_purge(const PartitionLogPtr& log, Offset end) {
   {
     StateLock lock(*log->mutex);
-    if (log->log->compaction().purged().is_stored(end)) return {};
     log->log->compaction().purged().raise_end(end);
   }
-  // The checkpoint counts for the detection of hung disks, because a follower's append waits for
-  // it.
-  const auto pending = log->health()->activity().compound.begin();
-  if (auto status =
-          logs_.write_checkpoint(logs_.directory_of(log->health()), Checkpoint::purged_end);
-      !status)
-    return status;
-  StateLock lock(*log->mutex);
-  log->log->compaction().purged().on_stored(end);
-  return {};
+  return store_record(log);
 }
 
 Status LogUpkeep::checkpoint_first_dirty(const PartitionLogPtr& log) {

@@ -46,6 +46,8 @@ class LogUpkeep {
   // --- Any thread.
   // Flushes the log on the pool, possibly together with others (group commit).
   void flush_soon(PartitionLogPtr log);
+  // Like store_record(), but in the background, where a failed write is repeated.
+  void store_record_soon(const PartitionLogPtr& log);
   // Reports failed directories. A timer does so too, so this is only for
   // callers that cannot wait a second.
   void report_failures();
@@ -65,6 +67,8 @@ class LogUpkeep {
   Status finish_truncation(const PartitionLogPtr& log);
   // Durably writes the first dirty offsets of all logs that share this log's directory.
   Status checkpoint_first_dirty(const PartitionLogPtr& log);
+  // Makes PartitionLog::record() durable. It writes nothing if the record has not changed.
+  Status store_record(const PartitionLogPtr& log);
   // Durably raises PurgedRecords::end(). It must succeed before the log lacks those records.
   Status record_purge(const PartitionLogPtr& log, Offset end);
 
@@ -79,6 +83,8 @@ class LogUpkeep {
   void apply_retention(WallTime now);
 
  private:
+  // Puts the record into the table of the log's directory, in memory.
+  std::pair<LogDirectory*, ReplicaKey> update_record(const PartitionLogPtr& log);
   Status sync_truncation(const PartitionLogPtr& log);
 
   Disk& disk_;

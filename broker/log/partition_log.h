@@ -8,14 +8,16 @@
 #include <memory>
 
 #include "broker/log/log.h"
+#include "broker/log/replica_records.h"
 #include "protocol/base/log_integrity.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/time.h"
 
 namespace quokka {
 
-// An empty file in the directory of a log. It preserves LogIntegrity::recreated across restarts.
-inline constexpr char kRecreatedMark[] = "quokka-recreated";
+inline ReplicaKey replica_key(Log& log) {
+  return {log.files().partition(), log.topic().id().value_or(TopicId())};
+}
 
 class PartitionLog {
  public:
@@ -32,7 +34,7 @@ class PartitionLog {
   const std::shared_ptr<std::atomic<bool>> may_need_flush = std::make_shared<std::atomic<bool>>();
   const TopicPartition partition;
   // The replica maintains it and reports it to the controller. Only a clean shutdown preserves
-  // `intact` (Checkpoint::intact_end).
+  // `intact`. LogUpkeep::store_record stores the other values.
   std::atomic<LogIntegrity> integrity{LogIntegrity::unverified};
   // A future log may replace it, see replace_log(). An operation must finish on the same Log object
   // on which it started.
@@ -48,6 +50,13 @@ class PartitionLog {
   MonoTime last_flush GUARDED_BY(*mutex);
   // Called after every flush, even a failed one, on the flushing thread and without the lock.
   std::function<void()> on_flushed GUARDED_BY(*mutex);
+
+  // The facts that must survive a crash.
+  ReplicaRecord record() const REQUIRES(*mutex) {
+    const bool is_recreated = integrity == LogIntegrity::recreated;
+    return {is_recreated ? LogIntegrity::recreated : LogIntegrity::unverified,
+            log->compaction().purged().end()};
+  }
 
   // Any thread. Returns the health of the log directory that currently holds the log.
   DirectoryHealthPtr health() const EXCLUDES(health_mutex_) {

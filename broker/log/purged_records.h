@@ -20,13 +20,8 @@ class PurgedRecords {
   // which it copied. LogUpkeep::record_purge makes it durable before the log changes.
   Offset end() const { return end_; }
   void raise_end(Offset offset) { end_ = std::max(end_, offset); }
-  bool is_stored(Offset offset) const { return offset <= stored_end_; }
-  void on_stored(Offset offset) { stored_end_ = std::max(stored_end_, std::min(offset, end_)); }
   // Offsets from `log_end` on will get new records.
-  void limit_to(Offset log_end) {
-    end_ = std::min(end_, log_end);
-    stored_end_ = std::min(stored_end_, log_end);
-  }
+  void limit_to(Offset log_end) { end_ = std::min(end_, log_end); }
 
   // The generation changes whenever readers stop seeing a purged record. It is not stored.
   uint64_t generation() const { return generation_; }
@@ -38,7 +33,6 @@ class PurgedRecords {
 
  private:
   Offset end_{0};
-  Offset stored_end_{0};
   uint64_t generation_ = 0;
   Offset limit_ = kNoLimit;
 };

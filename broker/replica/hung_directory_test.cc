@@ -38,12 +38,10 @@ TEST_F(HungDirectoryTest, AFollowerNeitherFetchesNorTruncatesUntilTheDiskRecover
   EXPECT_TRUE(follower.fetch_from());
 }
 
-TEST_F(HungDirectoryTest, TheMarkOfARecreatedLogIsWrittenAfterTheRecovery) {
-  const std::string mark = health_->path() + "/" + kPartition.str() + "/" + kRecreatedMark;
-  ASSERT_EQ(broker_.become(BrokerId(-1), 1, {kTwo}), ErrorCode::NONE);
+TEST_F(HungDirectoryTest, TheRecordOfALogIsNotWrittenDuringTheHang) {
+  ASSERT_EQ(broker_.become(kTwo, 1, {kTwo, kOne}), ErrorCode::NONE);
+  broker_.run();
   EXPECT_TRUE(broker_.disk.operations().empty());
-  recover();
-  EXPECT_TRUE(*broker_.disk.exists(mark));
 }
 
 TEST_F(HungDirectoryTest, NewLogsGoElsewhereOrAreCreatedWhenTheRoleIsRepeated) {

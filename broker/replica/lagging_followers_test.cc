@@ -79,7 +79,10 @@ TEST(LaggingFollowersTest, TheOutdatedLogStaysIfTheLeaderFailsDuringTheCopy) {
                                     Offset(0))
                     .ok());
     ASSERT_TRUE(follower.copy_again(LeaderEpoch(0)).ok());
-    ASSERT_EQ(broker.become(leader, epoch, {kOne, kThree}), ErrorCode::NONE);
+    ReplicaTable::RoleChange change{testing::kPartition, broker.topic_id, broker.registration,
+                                    broker.role(leader, epoch, {kOne, kThree})};
+    if (leader != kOne) change.role.outage_epoch = LeaderEpoch(epoch);
+    ASSERT_EQ(broker.table->become({change}).front(), ErrorCode::NONE);
     EXPECT_EQ(broker.strays(), 1u) << "leader " << leader.value;
   }
 }

@@ -51,6 +51,7 @@ TEST(EligibilityTest, APowerFailureDoesNotMakeAReplicaInSyncLookRecreated) {
   ASSERT_EQ(broker.become(kTwo, 6, {kTwo}), ErrorCode::NONE);
   ASSERT_TRUE(broker.directories->upkeep().flush(broker.partition()->log()));
   broker.partition()->follower().on_in_sync();
+  broker.run();
   broker.restart(true);
   ASSERT_EQ(broker.become(kNoLeader, 7, {kOne}), ErrorCode::NONE);
   EXPECT_EQ(broker.partition()->log()->integrity, LogIntegrity::unverified);
@@ -77,10 +78,15 @@ TEST(EligibilityTest, AFormerLeaderKeepsTheRecordsThatItTookAlone) {
   testing::ReplicasOnMemory broker(config);
   ASSERT_EQ(broker.become(kOne, 1, {kOne}), ErrorCode::NONE);
   ASSERT_TRUE(broker.produce(false).ok());
-  ASSERT_EQ(broker.become(kTwo, 103, {kTwo}), ErrorCode::NONE);
+  PartitionRole role = broker.role(kTwo, 3, {kTwo});
+  role.outage_epoch = LeaderEpoch(2);
+  ASSERT_EQ(
+      broker.table->become({{testing::kPartition, broker.topic_id, broker.registration, role}})
+          .front(),
+      ErrorCode::NONE);
   ASSERT_TRUE(broker.partition()
                   ->follower()
-                  .truncate_diverging(LeaderEpoch(103), {LeaderEpoch(0), Offset(0)})
+                  .truncate_diverging(LeaderEpoch(3), {LeaderEpoch(0), Offset(0)})
                   .ok());
   EXPECT_EQ(broker.log_end(), Offset(0));
   EXPECT_EQ(broker.strays(), 1u);

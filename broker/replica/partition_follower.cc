@@ -6,7 +6,6 @@
 
 #include "broker/replica/group_commit.h"
 #include "broker/replica/replica_space.h"
-#include "coord/controller/election.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/records/record_batch.h"
@@ -53,9 +52,9 @@ Follower::Effects whole_if_compacted(const Follower::Effects& effects, const Log
 
 // True if the whole ISR may have failed since the last record of this log was written. This replica
 // may then have led alone for a long time, with acks=1 records above its high watermark.
-bool follows_outage(const Follower& follower, const Log& log) {
+bool follows_outage(LeaderEpoch outage_epoch, const Log& log) {
   const LeaderEpoch last = log.epochs().latest();
-  return last.value >= 0 && follower.leader_epoch().value - last.value > kEpochsSkippedAfterOutage;
+  return last.value >= 0 && outage_epoch > last;
 }
 
 }  // namespace
@@ -106,11 +105,13 @@ void PartitionFollower::on_in_sync() {
     // A higher offset was learned from an earlier leader, whose records this log does not have.
     log.compaction().purged().limit_to(log.log_end());
   }
-  if (log_->integrity.exchange(LogIntegrity::intact) != LogIntegrity::intact) store_integrity();
+  if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
+  directories_.upkeep().store_record_soon(log_);
+  end_outdated_log();
 }
 
 void PartitionFollower::on_offline() {
-  if (log_->integrity == LogIntegrity::recreated) store_integrity();
+  if (log_->integrity == LogIntegrity::recreated) directories_.upkeep().store_record_soon(log_);
 }
 
 void PartitionFollower::on_disk_recovered() {
@@ -123,41 +124,12 @@ void PartitionFollower::on_disk_recovered() {
     if (following_) parked_.release_flushed(end, end, released);
   }
   released.notify();
-  if (is_integrity_unstored_) store_integrity();
+  if (log_->integrity == LogIntegrity::intact) end_outdated_log();
 }
 
-void PartitionFollower::store_integrity() {
-  const DirectoryHealthPtr health = log_->health();
-  is_integrity_unstored_ = health->hangs();
-  if (is_integrity_unstored_) return;
-  const auto pending = health->activity().compound.begin();
-  Disk* disk = nullptr;
-  std::shared_ptr<const LogPlace> place;
-  {
-    StateLock lock(*log_->mutex);
-    disk = &log_->log->files().disk();
-    place = log_->log->files().place();
-  }
-  const std::string mark = place->directory() + "/" + kRecreatedMark;
-  const Result<bool> marked = disk->exists(mark);
-  if (log_->integrity == LogIntegrity::recreated) {
-    if (marked && *marked) return;
-    const auto file = disk->open(mark, Disk::Open::create_empty);
-    if (const Status status = file ? disk->sync_directory(place->directory()) : file.error();
-        !status)
-      log_warn("Cannot record that the log of {} was created again: {}", name_,
-               status.error().message);
-    return;
-  }
-  // If a power failure brought the mark back, an election could prefer a log that lacks records.
-  if (!marked || *marked) {
-    Status status = disk->remove(mark);
-    if (status) status = disk->sync_directory(place->directory());
-    if (!status)
-      log_warn("Cannot remove {}, so the next start may distrust this complete log: {}", mark,
-               status.error().message);
-  }
-  end_outdated_log();
+Status PartitionFollower::store_if_recreated() {
+  if (log_->integrity != LogIntegrity::recreated) return {};
+  return directories_.upkeep().store_record(log_);
 }
 
 Status PartitionFollower::refuse_if_hanging() const {
@@ -167,23 +139,24 @@ Status PartitionFollower::refuse_if_hanging() const {
 }
 
 void PartitionFollower::end_outdated_log() {
+  if (log_->health()->hangs()) return;
   std::string outdated;
   bool is_replaced = false;
   Disk* disk = nullptr;
   {
     StateLock lock(*log_->mutex);
     outdated = std::exchange(outdated_log_, {});
-    is_replaced = following_ && following_->leader_epoch().value - outdated_in_.value <=
-                                    kEpochsSkippedAfterOutage;
+    is_replaced = following_ && outage_epoch_.load() <= outdated_in_;
     disk = &log_->log->files().disk();
   }
-  if (outdated.empty()) return;
+  if (outdated.empty() || keeps_everything()) return;
   if (!is_replaced) {
     return log_warn(
         "Keeping the outdated log of {} in {}: the leader failed during the new copy, so the "
-        "partition may lack some of its records. {}",
-        name_, outdated, kHowToReadStray);
+        "partition may lack some of its records",
+        name_, outdated);
   }
+  const auto pending = log_->health()->activity().compound.begin();
   const std::string deleted =
       parent_directory(outdated) + "/" +
       marked_directory_name(name_, Uuid{0, static_cast<uint64_t>(clock_.wall_now().ms)},
@@ -271,6 +244,7 @@ Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
                                          Offset leader_purged_end) {
   if (batches.empty()) return on_empty_fetch(sent_under, leader_high_watermark, leader_log_start);
   Status status = check_batches(name_, batches);
+  if (status) status = store_if_recreated();
   if (status && leader_purged_end.value > 0 && guard_on("E6"))
     status = directories_.upkeep().record_purge(log_, leader_purged_end);
   if (!status) return status;
@@ -325,7 +299,7 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
     parked_.release_consumers(released);
   }
   // The leader may not know that the config is old, and may have applied its retention.
-  if (log.tiering().mark().is_disputed()) return {};
+  if (log.tiering().mark().is_disputed() || directories_.deletion_hold().is_active()) return {};
   const Offset log_start = std::min(leader_log_start, log.high_watermark());
   return log_start > log.log_start() ? log.retention().raise_log_start(log_start) : Status();
 }
@@ -333,32 +307,26 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
 template <class Truncation>
 Status PartitionFollower::keep_committed(Truncation decide) {
   if (Status status = refuse_if_hanging(); !status) return status;
-  std::optional<Offset> from, tail;
+  std::optional<Offset> from;
+  StrayReason reason = StrayReason::committed_truncated;
   {
     MutexLock lock(*log_->mutex);
     if (!following_) return {};
     const Follower::Effects effects = decide(*following_, *log_->log);
-    from = committed_records_cut(effects, *log_->log);
-    if (follows_outage(*following_, *log_->log) && effects.truncate_to < log_->log->log_end())
-      tail = effects.truncate_to;
+    const Log& log = *log_->log;
+    from = committed_records_cut(effects, log);
+    if (!from && effects.truncate_to && follows_outage(outage_epoch_, log)) {
+      from = effects.truncate_to;
+      reason = StrayReason::tail_after_outage;
+    } else if (!from && keeps_everything()) {
+      from = effects.truncate_fully_and_start_at ? local_log_start(log) : effects.truncate_to;
+      reason = StrayReason::tail_after_restore;
+    }
+    if (!guard_on("H1 b") || !from || std::max(*from, local_log_start(log)) >= log.log_end())
+      return {};
   }
-  if (!guard_on("H1 b") || (!from && !tail)) return {};
-  const Result<std::string> path = directories_.logs().keep_records(log_, from ? *from : *tail);
-  if (!path) return path.error();
-  if (!from) {
-    log_warn(
-        "Truncating {} to offset {}: the partition was offline, and a leader without these records "
-        "was elected. They may have been acknowledged, so they are kept in {}. {}",
-        name_, *tail, *path, kHowToReadStray);
-    return {};
-  }
-  log_error(
-      "Truncating {} below its high watermark: the leader does not have the committed records "
-      "from offset {} on, as after an unclean leader election or after ZooKeeper was restored "
-      "from a backup, or on a command of `quokka link`. The records are not deleted: they are kept "
-      "in {}. {}",
-      name_, *from, *path, kHowToReadStray);
-  return {};
+  const Result<std::string> path = directories_.logs().set_aside(name_, reason, from);
+  return path ? Status() : path.error();
 }
 
 template <class Truncation>
@@ -371,6 +339,15 @@ template <class Truncation>
 Status PartitionFollower::truncate_without_copy(LeaderEpoch sent_under, Truncation decide) {
   if (Status status = refuse_if_hanging(); !status) return status;
   const auto pending = log_->health()->activity().compound.begin();
+  {
+    MutexLock lock(*log_->mutex);
+    if (following_ && following_->accepts(sent_under)) {
+      const Follower::Effects effects = decide(*following_, *log_->log);
+      if (effects.truncate_fully_and_start_at && committed_records_cut(effects, *log_->log))
+        log_->integrity = LogIntegrity::recreated;
+    }
+  }
+  if (Status status = store_if_recreated(); !status) return status;
   {
     MutexLock lock(*log_->mutex);
     if (!following_ || (guard_on("H7 b") && !following_->accepts(sent_under)))
@@ -400,7 +377,8 @@ Status PartitionFollower::truncate_uncompacted(LeaderEpoch sent_under, Truncatio
     return whole_if_compacted(decide(follower, log), log);
   };
   // The leader has the records before the cut, so they need no copy if the disk is short of room.
-  const Status kept = has_room_for_copy() ? keep_committed(widened) : keep_committed(decide);
+  const Status kept =
+      keeps_everything() || has_room_for_copy() ? keep_committed(widened) : keep_committed(decide);
   return kept ? truncate_without_copy(sent_under, widened) : kept;
 }
 
@@ -425,26 +403,24 @@ bool PartitionFollower::has_room_for_copy() const {
 }
 
 // The leader may fail for good during the new copy, and the old log is then all that is left.
-void PartitionFollower::keep_outdated_log(LeaderEpoch sent_under) {
+Status PartitionFollower::keep_outdated_log(LeaderEpoch sent_under) {
   {
     StateLock lock(*log_->mutex);
-    if (!outdated_log_.empty()) return;  // the log is an unfinished new copy
+    if (!outdated_log_.empty()) return {};  // the log is an unfinished new copy
   }
   const Result<std::string> path =
       has_room_for_copy()
-          ? directories_.logs().keep_records(log_, Offset(0))
+          ? directories_.logs().set_aside(name_, StrayReason::outdated_copy, Offset(0))
           : Error{ErrorCode::KAFKA_STORAGE_ERROR, "the disk has too little free space"};
   if (!path) {
+    if (keeps_everything()) return path.error();
     log_warn("Keeping no copy of the outdated log of {}: {}", name_, path.error().message);
-    return;
+    return {};
   }
-  log_info(
-      "Keeping the outdated log of {} in {} until the replica is in sync. If the broker restarts "
-      "before that, delete the directory afterwards",
-      name_, *path);
   StateLock lock(*log_->mutex);
   outdated_log_ = *path;
   outdated_in_ = sent_under;
+  return {};
 }
 
 Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
@@ -453,7 +429,7 @@ Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
       "may have removed later tombstones or transaction markers. This happens when a replica is "
       "away for longer than delete.retention.ms",
       name_, log_end());
-  keep_outdated_log(sent_under);
+  if (Status kept = keep_outdated_log(sent_under); !kept) return kept;
   return truncate_without_copy(sent_under, [&](const Follower&, const Log&) {
     log_->integrity = LogIntegrity::recreated;
     return Follower::Effects{std::nullopt, Offset(0)};
@@ -469,7 +445,13 @@ Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset l
 }
 
 Status PartitionFollower::restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) {
-  if (Status status = refuse_if_hanging(); !status) return status;
+  const Status kept = keep_committed([&](const Follower& follower, const Log& log) {
+    const bool discards = follower.accepts(sent_under) && remote.end > log.log_end() &&
+                          log.config()->remote_storage_enable;
+    return discards ? Follower::Effects{std::nullopt, remote.end} : Follower::Effects();
+  });
+  if (!kept) return kept;
+  if (Status status = store_if_recreated(); !status) return status;
   const auto pending = log_->health()->activity().compound.begin();
   {
     MutexLock lock(*log_->mutex);

@@ -59,13 +59,14 @@ class PartitionFollower {
   // go to append_around_the_end.
   bool begin_before_the_end(Bytes batches) const EXCLUDES(*log_->mutex);
 
+  // Pool. Takes PartitionRole::outage_epoch, before the partition takes the role.
+  void set_outage_epoch(LeaderEpoch epoch) { outage_epoch_ = epoch; }
   // Pool. The controller reports this replica in the ISR of a leader, so its log lacks nothing.
   void on_in_sync() EXCLUDES(*log_->mutex);
   // Pool. The partition has no leader. A restart must not make a recreated log look like the
   // original, which an election would trust more.
   void on_offline() EXCLUDES(*log_->mutex);
-  // Pool. A log directory has ceased to hang. Wakes the fetcher, and performs a postponed write or
-  // removal of kRecreatedMark.
+  // Pool. A log directory has ceased to hang. Wakes the fetcher.
   void on_disk_recovered() EXCLUDES(*log_->mutex);
 
   // --- Pool threads only: these methods truncate and wait for the fsync.
@@ -87,8 +88,8 @@ class PartitionFollower {
   Status restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) EXCLUDES(*log_->mutex);
 
  private:
-  // Creates or removes kRecreatedMark according to the log's integrity, once the disk responds.
-  void store_integrity() EXCLUDES(*log_->mutex);
+  // A recreated log must not change before its record is durable.
+  Status store_if_recreated() EXCLUDES(*log_->mutex);
   Status refuse_if_hanging() const;
   Status on_empty_fetch(LeaderEpoch sent_under, Offset leader_high_watermark,
                         Offset leader_log_start) EXCLUDES(*log_->mutex);
@@ -102,8 +103,8 @@ class PartitionFollower {
   Result<Offset> batch_base(Offset offset) const EXCLUDES(*log_->mutex);
   Result<Follower::AroundTheEnd> look_around_the_end(Offset leaders_base) const
       EXCLUDES(*log_->mutex);
-  // Copies the records that the truncation would remove, if they are committed or the partition
-  // has been offline.
+  // Copies the records that the truncation would remove, if they are committed, the partition
+  // has been offline, or a restore of ZooKeeper is unconfirmed.
   template <class Truncation>
   Status keep_committed(Truncation decide) EXCLUDES(*log_->mutex);
   template <class Truncation>
@@ -113,8 +114,9 @@ class PartitionFollower {
   // Like truncate(), but it empties the log instead of cutting into its compacted part.
   template <class Truncation>
   Status truncate_uncompacted(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
+  bool keeps_everything() const { return directories_.deletion_hold().awaits_confirmation(); }
   bool has_room_for_copy() const EXCLUDES(*log_->mutex);
-  void keep_outdated_log(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
+  Status keep_outdated_log(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
   void end_outdated_log() EXCLUDES(*log_->mutex);
 
   const TopicPartition& name_;
@@ -122,7 +124,7 @@ class PartitionFollower {
   LogDirectories& directories_;
   Loop& clock_;
   std::atomic<bool> has_caught_up_{false};
-  std::atomic<bool> is_integrity_unstored_{false};
+  std::atomic<LeaderEpoch> outage_epoch_{LeaderEpoch()};
 
   Follower* const& following_ GUARDED_BY(*log_->mutex);
   ParkedRequests& parked_ GUARDED_BY(*log_->mutex);

@@ -7,7 +7,6 @@
 #include "broker/replica/partition_follower.h"
 #include "broker/replica/under_replication.h"
 #include "coord/controller/effects.h"
-#include "coord/controller/election.h"
 #include "coord/state_change/observed_changes.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -16,13 +15,33 @@
 namespace quokka {
 
 namespace {
-// Returns true if the log has records and the partition was offline between its last record and the removal of the replica.
-// That may also be true of a log that is not loaded (nullptr).
-bool precedes_outage(const PartitionLogPtr& log, LeaderEpoch removed_in) {
-  if (removed_in.value < 0) return false;
-  if (!log) return true;
-  StateLock lock(*log->mutex);
-  return log->log->log_end() > log->log->log_start() && removed_in.value - log->log->epochs().latest().value > kEpochsSkippedAfterOutage;
+// Returns the reason to keep the log of a removed replica, if there is one. A log that is not loaded (nullptr) may have any records.
+std::optional<StrayReason> reason_to_keep(const PartitionLogPtr& log, std::optional<LeaderEpoch> outage, const DeletionHold& hold) {
+  if (log) {
+    StateLock lock(*log->mutex);
+    if (log->log->log_end() == log->log->log_start()) return std::nullopt;
+    if (outage && *outage <= log->log->epochs().latest()) outage.reset();
+  }
+  if (hold.awaits_confirmation()) return StrayReason::removed_after_restore;
+  return outage ? std::optional(StrayReason::removed_after_outage) : std::nullopt;
+}
+
+// Returns the replicas that are out of sync and may get a new log.
+std::set<ReplicaKey> logs_to_recreate(const LogTable& logs, const std::vector<ReplicaTable::RoleChange>& changes, BrokerId self) {
+  std::set<ReplicaKey> keys;
+  for (const ReplicaTable::RoleChange& change : changes) {
+    const PartitionRole& role = change.role;
+    if (std::ranges::count(role.replicas, self) == 0 || (role.leader.value >= 0 && std::ranges::count(role.isr, self) > 0)) continue;
+    std::optional<PartitionMetadata> topic = logs.offline_topic(change.partition);
+    const PartitionLogPtr log = logs.find(change.partition);
+    if (log) {
+      StateLock lock(*log->mutex);
+      topic = log->log->topic().metadata();
+    }
+    const bool has_other_id = topic && !change.topic_id.is_zero() && topic->topic_id != change.topic_id;
+    if (has_other_id || (!log && !logs.is_offline(change.partition))) keys.insert({change.partition, change.topic_id});
+  }
+  return keys;
 }
 
 // Returns true if the partition has a log or a future log on a disk that hangs.
@@ -175,13 +194,10 @@ ErrorCode ReplicaTable::reconcile_topic_id(const RoleChange& change) {
 Status ReplicaTable::resolve_other_id(const RoleChange& change, const PartitionLogPtr& log) {
   bool is_same = false;
   std::string old_id;
-  Offset log_start, log_end;
   {
     MutexLock lock(*log->mutex);
     is_same = is_same_topic(change, log->log->topic().metadata());
     old_id = log->log->topic().id().value_or(TopicId()).str();
-    log_start = log->log->log_start();
-    log_end = log->log->log_end();
     if (is_same) log->log->topic().adopt({change.topic_id, change.topic_created});
   }
   if (is_same) {
@@ -189,32 +205,15 @@ Status ReplicaTable::resolve_other_id(const RoleChange& change, const PartitionL
              old_id, change.topic_id.str());
     return {};
   }
-  const Result<std::string> path = surroundings_.directories.logs().set_aside_stray(change.partition);
-  if (!path) return path.error();
-  if (log_start == log_end) {
-    log_info(
-        "Found a stray log of {}: the topic was deleted and created again. The empty log of the deleted topic was set "
-        "aside as {}",
-        change.partition, *path);
-    return {};
-  }
-  log_error(
-      "Found a stray log of {}: the topic was deleted and created again. The log of the deleted topic (topic id {}, "
-      "offsets {} to {}) was set aside as {}. {}",
-      change.partition, old_id, log_start, log_end.value - 1, *path, kHowToReadStray);
-  return {};
+  const Result<std::string> path = surroundings_.directories.logs().set_aside(change.partition, StrayReason::topic_replaced);
+  return path ? Status() : path.error();
 }
 
 Status ReplicaTable::resolve_offline_log(const RoleChange& change, const Error& damage) {
   if (is_same_topic(change, surroundings_.directories.logs().offline_topic(change.partition)))
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, damage.message};
-  const Result<std::string> path = surroundings_.directories.logs().set_aside_stray(change.partition);
-  if (!path) return path.error();
-  log_error(
-      "Found a stray log of {}: the topic was deleted and created again. The log of the deleted topic could not be "
-      "used ({}) and was set aside as {}",
-      change.partition, damage.message, *path);
-  return {};
+  const Result<std::string> path = surroundings_.directories.logs().set_aside(change.partition, StrayReason::topic_replaced);
+  return path ? Status() : path.error();
 }
 
 bool ReplicaTable::is_late(const RoleChange& change) const {
@@ -255,6 +254,7 @@ Result<PartitionPtr> ReplicaTable::find_or_create(const RoleChange& change) {
   Result<PartitionLogPtr> log = log_for(change);
   if (!log) return log.error();
   if (*log != loaded) (*log)->integrity = LogIntegrity::recreated;
+  if (*log == loaded) surroundings_.directories.upkeep().store_record_soon(loaded);  // Its topic id may have changed.
   auto partition = make_partition(change.partition, change.topic_id, *std::move(log), surroundings_);
   put(change.partition, partition);
   return partition;
@@ -264,7 +264,7 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
   const PartitionRole& role = change.role;
   if (std::find(role.replicas.begin(), role.replicas.end(), surroundings_.self) == role.replicas.end())
     return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-  if (!finish_postponed_removal(change.partition)) return ErrorCode::KAFKA_STORAGE_ERROR;
+  if (postponed_removals_.contains(change.partition)) return ErrorCode::KAFKA_STORAGE_ERROR;
   // It stays offline until the controller removes it, or the broker starts without the directory.
   if (is_offline(change.partition) && surroundings_.directories.any_offline() && !surroundings_.directories.logs().is_offline(change.partition))
     return ErrorCode::KAFKA_STORAGE_ERROR;
@@ -272,7 +272,7 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
   if (const PartitionPtr known = find(change.partition.topic, change.partition.partition)) {
     // A controller that was just elected repeats roles.
     const LeaderEpoch given = given_epoch(*known);
-    if (role.leader_epoch == given) known->confirm_role(change.registration);
+    if (role.leader_epoch == given && role.leader == surroundings_.self) known->confirm_role(change.registration);
     if (role.leader_epoch < given || (guard_on("H31 d") && role.leader_epoch == given)) return ErrorCode::STALE_CONTROLLER_EPOCH;
   }
   Result<PartitionPtr> partition = find_or_create(change);
@@ -298,6 +298,7 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
 ErrorCode ReplicaTable::apply_role(const PartitionPtr& partition, const RoleChange& change) {
   const PartitionRole& role = change.role;
   if (role.leader == surroundings_.self) fetchers_.unfollow(change.partition);
+  partition->follower().set_outage_epoch(role.outage_epoch);
   const Result<bool> changed = partition->take_role(role);
   if (changed.code() == Partition::kWriteIsBlocked) {
     postpone_role(*partition, change);
@@ -361,13 +362,12 @@ void ReplicaTable::on_disk_recovered() {
   // A simulation must be able to repeat the order.
   std::ranges::sort(partitions, {}, [](const PartitionPtr& each) { return std::tie(each->name().topic, each->name().partition); });
   for (const PartitionPtr& partition : partitions) partition->follower().on_disk_recovered();
-  for (const auto& [name, removal] : std::exchange(postponed_removals_, {})) (void)stop(name, removal.leader_epoch, true, removal.was_away);
+  for (const auto& [name, removal] : std::exchange(postponed_removals_, {})) (void)stop(name, removal.leader_epoch, true, removal.outage_while_away);
 }
 
 // A removal precedes any later role, as it would have without the hang. It can therefore never hit a log that is in use again.
-bool ReplicaTable::finish_postponed_removal(const TopicPartition& name) {
-  if (const auto node = postponed_removals_.extract(name)) (void)stop(name, node.mapped().leader_epoch, true, node.mapped().was_away);
-  return !postponed_removals_.contains(name);
+void ReplicaTable::finish_postponed_removal(const TopicPartition& name) {
+  if (const auto node = postponed_removals_.extract(name)) (void)stop(name, node.mapped().leader_epoch, true, node.mapped().outage_while_away);
 }
 
 void ReplicaTable::prepare_logs(const std::vector<RoleChange>& changes) {
@@ -384,6 +384,9 @@ void ReplicaTable::prepare_logs(const std::vector<RoleChange>& changes) {
 }
 
 std::vector<ErrorCode> ReplicaTable::become(const std::vector<RoleChange>& changes) {
+  for (const RoleChange& change : changes) finish_postponed_removal(change.partition);
+  LogTable& logs = surroundings_.directories.logs();
+  logs.expect_recreated(logs_to_recreate(logs, changes, surroundings_.self));
   prepare_logs(changes);
   std::vector<ErrorCode> errors;
   errors.reserve(changes.size());
@@ -391,6 +394,7 @@ std::vector<ErrorCode> ReplicaTable::become(const std::vector<RoleChange>& chang
     if (!is_late(change)) registration_ = change.registration.value;
     errors.push_back(become_one(change));
   }
+  logs.expect_recreated({});
   surroundings_.control_news.publish();
   return errors;
 }
@@ -407,12 +411,12 @@ void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
   surroundings_.control_news.publish();
 }
 
-ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log, bool was_away) {
+ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log, std::optional<LeaderEpoch> outage_while_away) {
   if (is_offline(name)) {
     // Without an offline directory, the log is damaged or was never created.
     const bool may_be_on_failed_disk = surroundings_.directories.any_offline() && !surroundings_.directories.logs().is_offline(name);
     // A topic deletion asks again, and must get the same response until the disk is replaced.
-    if (remove_log && (!may_be_on_failed_disk || leader_epoch != kEpochDuringDelete || was_away)) erase(name);
+    if (remove_log && (!may_be_on_failed_disk || leader_epoch != kEpochDuringDelete || outage_while_away)) erase(name);
     if (!remove_log || may_be_on_failed_disk) return ErrorCode::KAFKA_STORAGE_ERROR;
   }
   if (const PartitionPtr partition = find(name.topic, name.partition)) {
@@ -429,18 +433,16 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   if (!remove_log) return ErrorCode::NONE;
   if (is_on_hung_disk(surroundings_.directories.logs(), name)) {
     log_warn_every(Duration::seconds(1), "Postponing the deletion of the log of {} until its log directory responds again", name);
-    postponed_removals_.insert_or_assign(name, Removal{leader_epoch, was_away});
+    postponed_removals_.insert_or_assign(name, Removal{leader_epoch, outage_while_away});
     return ErrorCode::KAFKA_STORAGE_ERROR;
   }
   postponed_removals_.erase(name);
   surroundings_.directories.logs().give_up_future(name);
   if (!surroundings_.directories.logs().find(name) && !surroundings_.directories.logs().is_offline(name)) return ErrorCode::NONE;
-  if (!was_away || !precedes_outage(surroundings_.directories.logs().find(name), leader_epoch)) return surroundings_.directories.logs().remove(name).code();
-  const Result<std::string> path = surroundings_.directories.logs().set_aside_stray(name);
-  if (path)
-    log_warn("The log of {} was set aside as {}: the replica was moved away while this broker was down, and the partition has been offline "
-             "since the log's last record. If an election was unclean then, the new replicas may lack records. {}", name, *path, kHowToReadStray);
-  return path.code();
+  LogTable& logs = surroundings_.directories.logs();
+  if (leader_epoch.value < 0) outage_while_away.reset();  // The whole topic was deleted.
+  const std::optional<StrayReason> reason = reason_to_keep(logs.find(name), outage_while_away, surroundings_.directories.deletion_hold());
+  return reason ? logs.set_aside(name, *reason).code() : logs.remove(name).code();
 }
 
 bool ReplicaTable::has_other_log(const TopicPartition& name, const TopicId& topic_id, LeaderEpoch leader_epoch) const {

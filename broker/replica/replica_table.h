@@ -80,10 +80,10 @@ class ReplicaTable {
   // UpdateMetadata, from which a follower learns that it has joined the ISR, and a leader which replicas are on full disks.
   void on_states(const std::vector<TopicView>& topics);
   // StopReplica. `leader_epoch` -1 is none given, -2 that of a topic which is deleted or gone. Errors: FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR.
-  // `was_away`: the replica was removed while this broker was down. If the partition has been offline since the log's last record, an unclean election
-  // may have left it as the only copy of some records, so it is set aside as a stray instead.
+  // `outage_while_away` is the partition's outage epoch if the replica was removed while this broker was down. If that outage followed the log's last
+  // record, the log may be the only copy of some records, so it is set aside instead. So is any log with records during an unconfirmed restore.
   // On a disk that hangs, the replica stops, the removal of its log is postponed, and the result is KAFKA_STORAGE_ERROR.
-  ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log, bool was_away = false);
+  ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log, std::optional<LeaderEpoch> outage_while_away = std::nullopt);
   // Returns true if a StopReplica that names a topic id does not mean the log that this broker has: the log belongs to another topic, or has records
   // from after the removal in `leader_epoch`. A recorded removal can be that old, for example in a restored ZooKeeper.
   bool has_other_log(const TopicPartition& partition, const TopicId& topic_id, LeaderEpoch leader_epoch) const;
@@ -150,8 +150,8 @@ class ReplicaTable {
   ErrorCode become_one(const RoleChange& change);
   ErrorCode apply_role(const PartitionPtr& partition, const RoleChange& change);
   void postpone_role(Partition& partition, const RoleChange& change);
-  // Returns false if the partition has a postponed removal and its disk still hangs.
-  bool finish_postponed_removal(const TopicPartition& name);
+  // The removal stays postponed if its disk still hangs.
+  void finish_postponed_removal(const TopicPartition& name);
   void discard_postponed_role(const TopicPartition& name);
   // The leader epoch of the replica's latest role, which may be postponed.
   LeaderEpoch given_epoch(const Partition& partition) const;
@@ -168,7 +168,7 @@ class ReplicaTable {
   std::map<TopicPartition, std::string> wished_directories_;  // of replicas that are not here yet; of control requests
   struct Removal {
     LeaderEpoch leader_epoch;
-    bool was_away = false;
+    std::optional<LeaderEpoch> outage_while_away;
   };
   // Control requests own these two maps. They have at most one entry for each log.
   std::map<TopicPartition, RoleChange> postponed_roles_;

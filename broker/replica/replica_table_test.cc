@@ -124,7 +124,7 @@ TEST(ReplicaTableStop, ALogThatMayBeTheOnlyCopyIsSetAside) {
     ASSERT_TRUE(broker.produce().ok());
     broker.run();
     broker.restart(false);
-    EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(was_offline ? 110 : 6), true, true), ErrorCode::NONE);
+    EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(110), true, LeaderEpoch(was_offline ? 6 : 5)), ErrorCode::NONE);
     EXPECT_EQ(broker.strays(), was_offline ? 1u : 0u);
   }
 }
@@ -136,7 +136,7 @@ TEST(ReplicaTableStop, ALogThatIsNotLoadedIsSetAsideToo) {
   broker.run();
   broker.restart(false);
   broker.directories->logs().add_offline({kPartition, {}, "no room to rename it", broker.config, {}});
-  EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(110), true, true), ErrorCode::NONE);
+  EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(110), true, LeaderEpoch(6)), ErrorCode::NONE);
   EXPECT_EQ(broker.strays(), 1u);
 }
 

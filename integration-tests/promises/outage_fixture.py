@@ -122,7 +122,10 @@ def cause_outage(tree: Path, directory: Path, ports: list[int]) -> str:
         wiped = directory / "broker-3/data/recreated-0"
         shutil.rmtree(wiped)
         servers.start(3)
-        wait_for("the replica is marked", (wiped / "quokka-recreated").exists)
+        # Release 0.4.0 writes a marker file. Later ones store a record before they create the log.
+        has_table = (wiped.parent / "quokka-replicas").exists()
+        proof = wiped / ("partition.metadata" if has_table else "quokka-recreated")
+        wait_for("the replica is marked", proof.exists)
         return link
     finally:
         for number in sorted(servers.running, reverse=True):

@@ -107,10 +107,10 @@ TEST_F(TopicIdentityTest, TheLogOfADeletedTopicIsSetAsideAndCanBeRead) {
   produce("new");
   EXPECT_EQ(values(), expected("new"));
 
-  // What the broker says of it, done as it says.
+  // The directory that the broker names is a complete log.
   std::smatch said;
   const std::string log = cluster_->broker(1).output();
-  ASSERT_TRUE(std::regex_search(log, said, std::regex("orders-0: .* was set aside as (\\S+-stray)\\. To read them"))) << log;
+  ASSERT_TRUE(std::regex_search(log, said, std::regex("orders-0 was set aside as (\\S+-stray): the topic was deleted"))) << log;
   const std::string aside = said[1];
   EXPECT_EQ(strays(1), std::vector{aside});
   KafkaAdmin(cluster_->bootstrap()).create_topic_and_wait("rescued", 1, 1);

@@ -13,7 +13,7 @@ struct StrayReasonText {
 };
 
 // Indexed by StrayReason. The names are stored, so they must not change.
-constexpr std::array<StrayReasonText, 7> kStrayReasons{{
+constexpr std::array<StrayReasonText, 9> kStrayReasons{{
     {"unknown", "the reason was not recorded"},
     {"committed-truncated", "the leader lacked these committed records"},
     {"tail-after-outage", "the leader that was elected after an outage lacked these records"},
@@ -21,6 +21,8 @@ constexpr std::array<StrayReasonText, 7> kStrayReasons{{
     {"topic-replaced", "the topic was deleted and created again"},
     {"removed-after-outage", "the replica was moved away after an outage that it had missed"},
     {"removed-after-restore", "the replica was removed before a ZooKeeper restore was confirmed"},
+    {"tail-after-restore", "the leader lacked these records after a ZooKeeper restore"},
+    {"mirror-diverged", "the source of the mirror lacked these records"},
 }};
 
 }  // namespace

@@ -1,0 +1,51 @@
+// Decides at start-up which records of quokka-replicas still hold, and migrates the files that
+// release 0.4.0 had in its place.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/log/checkpoints.h"
+#include "broker/log/replica_file.h"
+
+namespace quokka {
+
+// Kafka and release 0.4.0 leave quokka-replicas alone, but delete the clean shutdown marker when
+// they start, and never write this content. It therefore proves that the table is current.
+inline constexpr std::string_view kCleanShutdownWithRecords =
+    R"({"version":0,"brokerEpoch":-1,"quokkaReplicas":1})";
+
+// LogDirectory owns it. One thread calls read(), and then any thread may call the other methods.
+class PreviousRun {
+ public:
+  PreviousRun(Disk& disk, std::string directory, ReplicaFile& file)
+      : disk_(disk), directory_(std::move(directory)), file_(file) {}
+
+  // Must precede the removal of the clean shutdown marker. `start_count` includes this start.
+  Status read(std::optional<int32_t> start_count);
+  // True if a clean shutdown wrote the table, and no other program has run here since.
+  bool closed_the_table() const { return ending_ == Ending::clean; }
+  // The clean shutdown ended the broker's previous run, and not an earlier one as in a snapshot.
+  bool is_current() const { return is_current_; }
+  // Returns the facts of a log that was loaded from `path`, and puts them into the table.
+  ReplicaRecord settle(const ReplicaKey& key, const std::string& path, Offset log_end,
+                       bool is_compacted) const;
+
+ private:
+  enum class Ending { crash, clean, clean_by_other_program };
+
+  Status migrate(std::optional<int32_t>& stored_start_count);
+  LogIntegrity integrity_of(const TopicPartition& partition, const ReplicaRecord& stored,
+                            Offset log_end) const;
+
+  Disk& disk_;
+  const std::string directory_;
+  ReplicaFile& file_;
+  Ending ending_ = Ending::crash;
+  bool is_current_ = false;
+  bool was_damaged_ = false;
+  OffsetCheckpoint old_intact_ends_;  // of release 0.4.0
+};
+
+}  // namespace quokka

@@ -1,0 +1,253 @@
+// Tests quokka-replicas and the notes of -stray directories, through the replicas that use them.
+#include <gtest/gtest.h>
+
+#include "broker/replica/testing/partition_for_test.h"
+
+namespace quokka::recorded_facts_test {
+namespace {
+
+using testing::kOne;
+using testing::kPartition;
+using testing::kTwo;
+
+const std::string kTable = "/data/quokka-replicas", kMarker = "/data/.kafka_cleanshutdown";
+
+struct Broker : testing::ReplicasOnMemory {
+  using ReplicasOnMemory::ReplicasOnMemory;
+
+  PartitionLogPtr log() { return directories->logs().find(kPartition); }
+  Offset purged_end() {
+    const PartitionLogPtr found = log();
+    StateLock lock(*found->mutex);
+    return found->record().purged_end;
+  }
+  // Copies ten records from broker 2.
+  void follow(std::vector<BrokerId> isr, Offset leader_start = Offset(0)) {
+    ASSERT_EQ(become(kTwo, 1, std::move(isr)), ErrorCode::NONE);
+    ASSERT_TRUE(partition()->follower().append_fetched(
+        LeaderEpoch(1), testing::leader_batches(0, 10, 1), Offset(5), leader_start));
+  }
+  void write(const std::string& path, std::string_view text) {
+    ASSERT_TRUE(disk.replace_file(path, bytes_of(text)));
+  }
+  std::vector<bool> store(const MetadataStamp& stamp) {
+    std::vector<bool> results;
+    directories->store_stamp(stamp, [&](const Status& status) { results.push_back(status.ok()); });
+    run();
+    return results;
+  }
+  // Starts as after a power failure, but loads no log.
+  Result<LogDirectories::Identity> reopen(std::vector<std::string> paths = {"/data"}) {
+    table.reset();
+    directories.reset();
+    disk.lose_power();
+    LogDirectories::Settings settings;
+    settings.log_dirs = std::move(paths);
+    directories = std::make_unique<LogDirectories>(disk, pool, loop, random, settings);
+    return directories->open();
+  }
+  // Fails all disk operations of `work` after the first `steps`. Returns true if there were any.
+  bool crashes_in(int steps, const std::function<void()>& work) {
+    disk.set_fault([&](const MemoryDisk::Operation&) { return --steps < 0; });
+    work();
+    run();
+    disk.set_fault(nullptr);
+    disk.lose_power_at_random(random);
+    restart(true);
+    return steps < 0;
+  }
+  int64_t table_writes() {
+    return std::ranges::count(disk.operations(), kTable, &MemoryDisk::Operation::to);
+  }
+  std::multiset<StrayReason> stray_reasons() {
+    std::multiset<StrayReason> reasons;
+    const auto entries = disk.list("/data");
+    for (const DirectoryEntry& entry : *entries)
+      if (entry.name.ends_with("-stray"))
+        reasons.insert(
+            parse_stray_note(
+                disk.read_file("/data/" + entry.name + "/quokka-set-aside")->value_or(""))
+                .reason);
+    return reasons;
+  }
+};
+
+TEST(RecordedFacts, TheHighestStampSurvivesAndOneDirectoryIsEnough) {
+  Broker broker({}, {"/a", "/b"});
+  const MetadataStamp stamp{7, 2, ControllerEpoch(3), 999, {kOne, kTwo}};
+  EXPECT_EQ(broker.store({5}), std::vector{true});
+  broker.directories->directories()[0]->activity().condition = DiskCondition::hanging;
+  broker.directories->stop();
+  EXPECT_EQ(broker.store(stamp), std::vector{true});
+  EXPECT_EQ(broker.store({6}), std::vector{true});
+  broker.disk.set_room("/b", 0);
+  EXPECT_EQ(broker.store({8}), std::vector{false});
+  EXPECT_EQ(broker.reopen({"/a", "/b"})->stamp, stamp);
+}
+
+TEST(RecordedFacts, APromotionSurvivesAPowerFailure) {
+  Broker broker;
+  for (const Uuid id : {Uuid{3, 4}, Uuid{1, 2}})
+    broker.directories->store_promoted_mirrors({id},
+                                               [](const Status& status) { EXPECT_TRUE(status); });
+  broker.run();
+  EXPECT_EQ(broker.table_writes(), 1);
+  broker.restart(true);
+  EXPECT_EQ(broker.directories->promoted_mirrors(), (std::vector<Uuid>{{3, 4}, {1, 2}}));
+}
+
+TEST(RecordedFacts, ANewerVersionStopsTheStartAndDamageMakesEveryFactCautious) {
+  LogConfig config;
+  config.cleanup_compact = true;
+  Broker broker(config);
+  broker.follow({kOne, kTwo});
+  broker.directories->close();
+  std::string text = **broker.disk.read_file(kTable);
+  broker.write(kTable, "version 2\n");
+  EXPECT_EQ(broker.reopen().code(), ErrorCode::UNSUPPORTED_VERSION);
+  broker.write(kTable, text.replace(text.find("stamp 0"), 7, "stamp 1"));
+  EXPECT_EQ(broker.reopen()->stamp.count, 0);
+  EXPECT_EQ(broker.store({1}), std::vector{true}) << "this write must not hide the damage";
+  for (int starts = 0; starts < 2; ++starts) {
+    broker.restart(true);
+    EXPECT_EQ(broker.log()->integrity, LogIntegrity::recreated);
+    EXPECT_EQ(broker.purged_end(), Offset(10));
+  }
+}
+
+TEST(RecordedFacts, AWipedReplicaNeverHasALogWithoutItsRecord) {
+  for (int steps = 0;; ++steps) {
+    Broker broker;
+    const bool crashed = broker.crashes_in(steps, [&] { (void)broker.become(kTwo, 1, {kTwo}); });
+    if (crashed && !broker.log()) continue;
+    ASSERT_EQ(broker.log()->integrity, LogIntegrity::recreated) << steps;
+    if (!crashed) break;
+  }
+}
+
+TEST(RecordedFacts, AllPartitionsOfARequestShareOneWrite) {
+  for (const int32_t count : {10, 100}) {
+    Broker broker({}, {"/data", "/other"});
+    const auto become = [&](int32_t epoch, const std::vector<BrokerId>& isr) {
+      std::vector<ReplicaTable::RoleChange> changes;
+      for (int32_t i = 0; i < count; ++i)
+        changes.push_back({{"t", PartitionIndex(i)},
+                           broker.topic_id,
+                           broker.registration,
+                           Broker::role(kTwo, epoch, isr)});
+      (void)broker.table->become(changes);
+      broker.run();
+    };
+    become(1, {kTwo});
+    EXPECT_EQ(broker.table_writes(), 1);
+    become(2, {kTwo, kOne});
+    EXPECT_EQ(broker.table_writes(), 2);
+    EXPECT_TRUE(decode_replica_records(**broker.disk.read_file(kTable))->replicas.empty());
+  }
+}
+
+TEST(RecordedFacts, AClearingThatFailedIsRepeated) {
+  Broker broker;
+  broker.follow({kTwo});
+  broker.disk.set_room("/data", 0);
+  broker.partition()->follower().on_in_sync();
+  broker.run();
+  broker.disk.set_room("/data", -1);
+  broker.loop.advance(Duration::seconds(2));
+  broker.run();
+  broker.restart(true);
+  EXPECT_EQ(broker.log()->integrity, LogIntegrity::unverified);
+}
+
+TEST(RecordedFacts, TheRecordFollowsALogThatAnOperatorHasMoved) {
+  Broker broker({}, {"/a", "/b"});
+  broker.follow({kTwo});
+  broker.directories->close();
+  ASSERT_TRUE(broker.disk.rename("/a/" + kPartition.str(), "/b/" + kPartition.str()));
+  broker.restart(false);
+  EXPECT_EQ(broker.log()->integrity, LogIntegrity::recreated);
+}
+
+TEST(RecordedFacts, ARunOfAnotherProgramOutdatesTheRecords) {
+  const auto after = [](ReplicaRecord record, bool ends_cleanly) {
+    Broker broker;
+    broker.follow({kTwo});
+    broker.directories->close();
+    broker.write(kTable, encode_replica_records({{}, {{{kPartition, broker.topic_id}, record}}}));
+    EXPECT_TRUE(broker.disk.remove(kMarker));
+    if (ends_cleanly) broker.write(kMarker, kCleanShutdownContent);
+    broker.restart(false);
+    return broker.log()->integrity.load();
+  };
+  using enum LogIntegrity;
+  for (const bool ends_cleanly : {false, true}) {
+    EXPECT_EQ(after({intact, Offset(0), Offset(10)}, ends_cleanly), unverified);
+    EXPECT_EQ(after({recreated, Offset(0), Offset(4)}, ends_cleanly), unverified);
+    EXPECT_EQ(after({recreated, Offset(0), Offset(10)}, ends_cleanly), recreated);
+    EXPECT_EQ(after({recreated}, ends_cleanly), ends_cleanly ? unverified : recreated);
+  }
+}
+
+// Leaves an intact partition 0 and a recreated partition 1, as release 0.4.0 would.
+std::map<std::string, std::string> stop_as_old_release(Broker& broker) {
+  broker.follow({kOne, kTwo});
+  EXPECT_EQ(broker.become(kTwo, 1, {kTwo}, false, 1), ErrorCode::NONE);
+  broker.directories->close();
+  EXPECT_TRUE(broker.disk.remove(kTable));
+  const std::map<std::string, std::string> files{
+      {kMarker, std::string(kCleanShutdownContent)},
+      {"/data/quokka-start-count", "4\n"},
+      {"/data/quokka-intact-offset-checkpoint", "0\n1\n" + kPartition.topic + " 0 10\n"},
+      {"/data/quokka-purged-offset-checkpoint", "0\n1\n" + kPartition.topic + " 0 3\n"},
+      {"/data/quokka-promoted-mirrors", Uuid{5, 6}.str() + "\n"},
+      {"/data/" + kPartition.topic + "-1/quokka-recreated", ""}};
+  for (const auto& [path, text] : files) broker.write(path, text);
+  broker.start_count = 4;
+  return files;
+}
+
+TEST(RecordedFacts, TheMigrationSurvivesACrashAtAnyStep) {
+  bool crashed = true;
+  for (int steps = 0; crashed; ++steps) {
+    SCOPED_TRACE(steps);
+    Broker broker;
+    const auto files = stop_as_old_release(broker);
+    ASSERT_TRUE(broker.reopen());
+    crashed = broker.crashes_in(steps, [&] {
+      broker.directories->load([&](const std::string&) { return broker.config; }, nullptr,
+                               [](const Result<LogDirectories::LoadReport>&) {});
+    });
+    EXPECT_EQ(broker.purged_end(), Offset(3));
+    EXPECT_EQ(broker.directories->logs().all()->at(1)->integrity, LogIntegrity::recreated);
+    EXPECT_EQ(broker.directories->promoted_mirrors(), (std::vector<Uuid>{{5, 6}}));
+    for (const auto& [path, text] : files) EXPECT_FALSE(*broker.disk.exists(path)) << path;
+  }
+}
+
+TEST(RecordedFacts, AFullDiskPostponesTheMigration) {
+  Broker broker;
+  stop_as_old_release(broker);
+  broker.disk.set_room("/data", 0);
+  broker.restart(false);
+  EXPECT_EQ(broker.log()->integrity, LogIntegrity::intact);
+  EXPECT_TRUE(*broker.disk.exists("/data/quokka-promoted-mirrors"));
+}
+
+TEST(RecordedFacts, AReplicaDeletesNothingDuringAnUnconfirmedRestore) {
+  Broker broker;
+  broker.directories->deletion_hold().set(DeletionHold::State::unconfirmed);
+  broker.follow({kTwo}, Offset(4));
+  PartitionFollower& follower = broker.partition()->follower();
+  EXPECT_EQ(follower.fetch_from()->log_start, Offset(0));
+  ASSERT_TRUE(follower.truncate_diverging(LeaderEpoch(1), {LeaderEpoch(1), Offset(8)}));
+  ASSERT_TRUE(follower.truncate_out_of_range(LeaderEpoch(1), Offset(20), Offset(30)));
+  ASSERT_TRUE(follower.append_fetched(LeaderEpoch(1), testing::leader_batches(20, 1, 1), Offset(21),
+                                      Offset(20)));
+  EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(2), true), ErrorCode::NONE);
+  using enum StrayReason;
+  EXPECT_EQ(broker.stray_reasons(),
+            (std::multiset{tail_after_restore, tail_after_restore, removed_after_restore}));
+}
+
+}  // namespace
+}  // namespace quokka::recorded_facts_test
