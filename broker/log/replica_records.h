@@ -15,8 +15,8 @@
 #include <string_view>
 #include <vector>
 
-#include "coord/recovery/metadata_stamp.h"
 #include "protocol/base/log_integrity.h"
+#include "protocol/base/metadata_stamp.h"
 #include "protocol/base/result.h"
 #include "protocol/base/uuid.h"
 

@@ -6,6 +6,7 @@
 #include "coord/registration/cluster_setup.h"
 #include "coord/registration/registered_brokers.h"
 #include "coord/session/connect_string.h"
+#include "coord/session/ensure_path.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"

@@ -144,7 +144,7 @@ void RecoverySubsystem::compare(const StoredZnodes& now, bool has_recovered) {
   stamp_.count = std::max(stamp_.count, std::min(count, INT64_MAX / 2));
   if (const auto block = znodes::parse_producer_id_block(now[2].data.value_or("")))
     stamp_.producer_id_max = block->last;
-  raise_stamp(now[0]);
+  raise_stamp(now[0], now[1]);
 }
 
 void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
@@ -161,7 +161,9 @@ void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
     // its log while the controller compares it. The next controller confirms the valid roles.
     settings.on_joined = [&services = context_.services()] {
       if (ReplicaTable* replicas = services.find<ReplicaTable>())
-        services.get<ControlRequests>().run([replicas] { replicas->suspend_leaders(); });
+        services.get<ControlRequests>().run([replicas] {
+          for (const PartitionPtr& partition : replicas->all()) partition->suspend_role();
+        });
     };
     recovery_ =
         std::make_unique<MetadataRecovery>(*session_, *std::move(logs), std::move(settings));
@@ -178,13 +180,14 @@ void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
 
 // The disk is written second, so that a crash cannot leave it ahead of ZooKeeper. The next round
 // does not wait for the disk, which may hang.
-void RecoverySubsystem::raise_stamp(const StoredZnode& stored) {
+void RecoverySubsystem::raise_stamp(const StoredZnode& stored, const StoredZnode& generation) {
   const ClusterViewPtr view = context_.view().get();
   stamped_view_ = view->revision();
   stamp_.controller_epoch = std::max(stamp_.controller_epoch, view->controller_epoch());
   // The first metadata from a controller has only the brokers.
   if (view->partition_count() > 0 && generation_.is_confirmed) stamp_.peers.clear();
   for (const auto& [id, replicas] : view->replica_counts()) stamp_.peers.insert(id);
+  for (const BrokerView& broker : view->brokers()) stamp_.peers.insert(broker.id);
   auto store = [this](const MultiResult& result) {
     if (result.outcome != ZkOutcome::ok)
       return end_round(zookeeper_error("write", stamp_path(), result.outcome));
@@ -197,7 +200,10 @@ void RecoverySubsystem::raise_stamp(const StoredZnode& stored) {
         }));
     end_round({});
   };
-  session_->multi({stored.put(std::to_string(stamp_.count + 1))}, round_.bind(std::move(store)));
+  std::vector ops{stored.put(std::to_string(stamp_.count + 1))};
+  // The first stamp after a recovery must not hide a second restore of the same backup.
+  if (generation.exists) ops.push_back(ZkOp::check(generation.path, kAnyVersion));
+  session_->multi(std::move(ops), round_.bind(std::move(store)));
 }
 
 void RecoverySubsystem::end_round(const Status& status) {

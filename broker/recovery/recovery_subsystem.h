@@ -43,7 +43,7 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   void compare(const StoredZnodes& now, bool has_recovered);
   void read(bool has_recovered);
   void recover(bool is_ahead, int64_t common_zxid);
-  void raise_stamp(const StoredZnode& stored);
+  void raise_stamp(const StoredZnode& stored, const StoredZnode& generation);
   void end_round(const Status& status);
 
   std::string stamp_path() const;

@@ -71,7 +71,6 @@ Result<bool> PartitionMonitor::take_role(const PartitionRole& role) {
   }
   perform(std::move(after));
   if (role.leader.value >= 0 && std::ranges::count(role.isr, surroundings_.self) > 0) follower_.on_in_sync();
-  if (role.leader.value < 0) follower_.on_offline();
   return changed;
 }
 
@@ -111,7 +110,7 @@ void PartitionMonitor::start_leading(const PartitionRole& role, Afterwards& afte
   if (guard_on("H5 a")) log.assign_epoch(role.leader_epoch);
   const MonoTime now = surroundings_.clock.now();
   const Leader::Start start{surroundings_.self,
-                            {role.leader_epoch, role.partition_epoch, role.isr, role.recovering, role.has_eligible},
+                            {role.leader_epoch, role.partition_epoch, role.isr, role.recovering, role.has_eligible, role.asks_for_committed_end},
                             role.replicas,
                             log.log_end(),
                             log.high_watermark(),
@@ -179,6 +178,11 @@ void PartitionMonitor::confirm_role(BrokerEpoch registration) {
 void PartitionMonitor::on_registration_lost() {
   StateLock lock(*log_->mutex);
   if (!guard_on("H33 k") || role_registration_.value < 0 || surroundings_.lost_registrations.contains(role_registration_)) is_confirmed_ = false;
+}
+
+void PartitionMonitor::suspend_role() {
+  StateLock lock(*log_->mutex);
+  is_confirmed_ = false;
 }
 
 // leader_epoch_ stays, so that the controller's requests for the epochs in between are not rejected.

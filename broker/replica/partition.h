@@ -40,6 +40,8 @@ struct PartitionRole {
   std::vector<BrokerId> adding{};
   bool has_eligible = false;  // see CommittedPartitionState
   LeaderEpoch outage_epoch{};  // of the latest election after an outage of the whole ISR; -1 if there was none
+  bool asks_for_committed_end = false;  // see CommittedPartitionState
+  bool is_restored = false;             // see Eligibility
 };
 
 // Who asks, as far as reading is concerned.
@@ -71,6 +73,8 @@ class ReplicaControl {
   virtual void confirm_role(BrokerEpoch registration) = 0;
   // One more registration was lost. A role that was given or confirmed in a later one stays confirmed.
   virtual void on_registration_lost() = 0;
+  // A leader rejects records until the next confirm_role.
+  virtual void suspend_role() = 0;
   // Ends the current role until the next take_role, because `leader` has been elected in a later epoch. Requests get NOT_LEADER_OR_FOLLOWER with
   // that leader. It does not wait for a blocked write. Returns false if this replica knows that epoch already.
   virtual bool step_down(BrokerId leader, LeaderEpoch epoch) = 0;

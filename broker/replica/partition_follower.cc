@@ -110,10 +110,6 @@ void PartitionFollower::on_in_sync() {
   end_outdated_log();
 }
 
-void PartitionFollower::on_offline() {
-  if (log_->integrity == LogIntegrity::recreated) directories_.upkeep().store_record_soon(log_);
-}
-
 void PartitionFollower::on_disk_recovered() {
   ReleasedRequests released;
   {

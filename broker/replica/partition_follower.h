@@ -63,9 +63,6 @@ class PartitionFollower {
   void set_outage_epoch(LeaderEpoch epoch) { outage_epoch_ = epoch; }
   // Pool. The controller reports this replica in the ISR of a leader, so its log lacks nothing.
   void on_in_sync() EXCLUDES(*log_->mutex);
-  // Pool. The partition has no leader. A restart must not make a recreated log look like the
-  // original, which an election would trust more.
-  void on_offline() EXCLUDES(*log_->mutex);
   // Pool. A log directory has ceased to hang. Wakes the fetcher.
   void on_disk_recovered() EXCLUDES(*log_->mutex);
 

@@ -49,6 +49,7 @@ class PartitionMonitor final : public Partition,
   PartitionFollower& follower() override { return follower_; }
   Result<bool> take_role(const PartitionRole& role) override EXCLUDES(*log_->mutex);
   void confirm_role(BrokerEpoch registration) override EXCLUDES(*log_->mutex);
+  void suspend_role() override EXCLUDES(*log_->mutex);
   void on_registration_lost() override EXCLUDES(*log_->mutex);
   bool step_down(BrokerId leader, LeaderEpoch epoch) override EXCLUDES(*log_->mutex);
   bool hold_acks(MonoTime until, AckCallback replicated) override EXCLUDES(*log_->mutex);

@@ -29,7 +29,8 @@ class EligibleReplicasTest : public ::testing::Test, public CoreHarness {
   }
   ReplicaLog& set_log(int32_t id, int64_t end, LogIntegrity integrity = LogIntegrity::intact) {
     return logs[{BrokerId(id), tp_}] = {
-               {}, LeaderEpoch(end > 0 ? 0 : -1), Offset(end), Offset(0), integrity, min_isr_};
+               {},       LeaderEpoch(end > 0 ? 0 : -1), Offset(end), Offset(0), integrity, min_isr_,
+               Offset(0)};
   }
   void start(int32_t id) {
     registered[BrokerId(id)] = BrokerEpoch(++zxid_);

@@ -28,7 +28,7 @@ const LogInquiry* LogInquiries::find(const TopicPartition& tp) const {
 }
 
 void LogInquiries::begin(const TopicPartition& tp, bool is_restored) {
-  inquiries_[tp].is_restored = is_restored;
+  inquiries_[tp] = {.logs = {}, .is_restored = is_restored};
   outbox_.tell_replicas(tp);  // the responses carry the log end offsets
 }
 
@@ -148,6 +148,10 @@ bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const Repli
   if (!inquiry->second.is_restored && log.integrity != LogIntegrity::unknown &&
       log.newest_epoch < partition.state->leader_epoch)
     return false;
+  // This response to an earlier request lacks the leader epochs.
+  if (inquiry->second.is_restored && picture_.broker(broker)->has_generations &&
+      log.end.value >= 0 && log.start.value < 0)
+    return true;
   inquiry->second.logs[broker] = log;
   return true;
 }

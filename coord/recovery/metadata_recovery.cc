@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "coord/registration/cluster_setup.h"
 #include "coord/remote/tiering_configs.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/broker.h"

@@ -7,11 +7,11 @@
 #include <optional>
 #include <set>
 
-#include "coord/recovery/metadata_stamp.h"
 #include "coord/recovery/znode_transaction.h"
 #include "coord/remote/documents.h"
 #include "coord/znodes/recovery.h"
 #include "coord/znodes/topic.h"
+#include "protocol/base/metadata_stamp.h"
 #include "protocol/base/scope.h"
 
 namespace quokka {

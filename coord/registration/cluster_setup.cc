@@ -12,15 +12,6 @@ namespace {
 
 std::string parent_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
 
-void ensure_paths_from(ZookeeperSession& session, size_t next, Function<void(Status)> done) {
-  const std::vector<std::string>& paths = znodes::persistent_paths();
-  if (next == paths.size()) return done(Status());
-  ensure_path(session, paths[next], [&session, next, d = std::move(done)](Status status) mutable {
-    if (!status.ok()) return d(std::move(status));
-    ensure_paths_from(session, next + 1, std::move(d));
-  });
-}
-
 void create_cluster_id(ZookeeperSession& session, Random& random, Function<void(Result<std::string>)> done) {
   Uuid id;
   do {
@@ -62,8 +53,6 @@ void next_version(ZookeeperSession& session, const std::string& path, Function<v
 }
 
 }  // namespace
-
-void ensure_persistent_paths(ZookeeperSession& session, Function<void(Status)> done) { ensure_paths_from(session, 0, std::move(done)); }
 
 void obtain_cluster_id(ZookeeperSession& session, Random& random, Function<void(Result<std::string>)> done) {
   const std::string path(znodes::kClusterId);

@@ -15,9 +15,6 @@
 
 namespace quokka {
 
-// The permanent paths of a Kafka cluster, in Kafka's order.
-void ensure_persistent_paths(ZookeeperSession& session, Function<void(Status)> done);
-
 // Reads the cluster's id; the first broker makes it up.
 void obtain_cluster_id(ZookeeperSession& session, Random& random, Function<void(Result<std::string>)> done);
 

@@ -5,6 +5,7 @@
 #include "coord/registration/cluster_admission.h"
 #include "coord/registration/cluster_setup.h"
 #include "coord/registration/sole_replicas.h"
+#include "coord/session/ensure_path.h"
 #include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/testing/manual_loop.h"

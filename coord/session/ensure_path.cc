@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "coord/znodes/paths.h"
+
 namespace quokka {
 namespace {
 
@@ -21,6 +23,15 @@ void accept_if_present(ZookeeperSession& session, std::string path, Function<voi
             "ZooKeeper, or check the section Client of the JAAS file";
         d(std::move(denied));
       });
+}
+
+void ensure_paths_from(ZookeeperSession& session, size_t next, Function<void(Status)> done) {
+  const std::vector<std::string>& paths = znodes::persistent_paths();
+  if (next == paths.size()) return done(Status());
+  ensure_path(session, paths[next], [&session, next, d = std::move(done)](Status status) mutable {
+    if (!status.ok()) return d(std::move(status));
+    ensure_paths_from(session, next + 1, std::move(d));
+  });
 }
 
 }  // namespace
@@ -50,5 +61,7 @@ void ensure_path(ZookeeperSession& session, std::string path, Function<void(Stat
                    }
                  });
 }
+
+void ensure_persistent_paths(ZookeeperSession& session, Function<void(Status)> done) { ensure_paths_from(session, 0, std::move(done)); }
 
 }  // namespace quokka

@@ -13,6 +13,9 @@ namespace quokka {
 // for an empty path.
 void ensure_path(ZookeeperSession& session, std::string path, Function<void(Status)> done);
 
+// The permanent paths of a Kafka cluster, in Kafka's order.
+void ensure_persistent_paths(ZookeeperSession& session, Function<void(Status)> done);
+
 // "cannot <what> znode <path>: <outcome>".
 Error zookeeper_error(std::string_view what, std::string_view path, ZkOutcome outcome);
 

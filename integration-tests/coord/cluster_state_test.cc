@@ -5,6 +5,7 @@
 #include "coord/configs/config_writer.h"
 #include "coord/registration/broker_registration.h"
 #include "coord/registration/cluster_setup.h"
+#include "coord/session/ensure_path.h"
 #include "coord/topics/topic_writer.h"
 #include "coord/znodes/controller.h"
 #include "integration-tests/coord/real_sessions.h"

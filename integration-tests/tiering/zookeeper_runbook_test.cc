@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <fstream>
 #include <regex>
-#include <thread>
 
 #include "integration-tests/clients/cluster_fixture.h"
 #include "integration-tests/faults/shell.h"
@@ -134,10 +133,7 @@ class ZookeeperRunbookTest : public testing::Test {
   }
 
   // A slow operator must lose nothing. `check.sh --long runbook` sets the variable to a minute.
-  static void pause() {
-    if (const char* seconds = std::getenv("QUOKKA_RUNBOOK_PAUSE_SECONDS"))
-      std::this_thread::sleep_for(std::chrono::seconds(std::stoi(seconds)));
-  }
+  void pause() const { EXPECT_EQ(run("sleep ${QUOKKA_RUNBOOK_PAUSE_SECONDS:-0}").status, 0); }
 
   // Runs the kafka-configs.sh command that the checks of step 6 advise.
   void follow_advice() const {

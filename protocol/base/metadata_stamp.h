@@ -16,7 +16,7 @@ struct MetadataStamp {
   int32_t generation = 0;  // the number of restores that the cluster has recovered from
   ControllerEpoch controller_epoch{0};
   int64_t producer_id_max = -1;  // the end of the latest block of producer ids
-  std::set<BrokerId> peers{};    // the brokers that have replicas
+  std::set<BrokerId> peers{};    // the brokers that are live or have replicas
 
   bool operator==(const MetadataStamp&) const = default;
 };
