@@ -47,6 +47,9 @@ RecordProducer::RecordProducer(BlockingClient& client, std::string topic,
 
 Status RecordProducer::open(Duration timeout) {
   if (Status found = refresh_leaders(timeout); !found) return found;
+  if (settings_.partition && static_cast<size_t>(settings_.partition->value) >= partitions_.size())
+    return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+                 TopicPartition{topic_, *settings_.partition}.str() + " does not exist"};
   return settings_.idempotent ? renew_identity() : Status();
 }
 
@@ -96,6 +99,7 @@ void RecordProducer::flush() {
 }
 
 PartitionIndex RecordProducer::choose_partition(std::optional<Bytes> key) {
+  if (settings_.partition) return *settings_.partition;
   const auto count = static_cast<int32_t>(partitions_.size());
   if (key) return partition_of_key(*key, count);
   if (open_.contains(sticky_)) return sticky_;

@@ -40,6 +40,7 @@ struct ProducerSettings {
   Duration retry_backoff = Duration::millis(100);
   Duration retry_backoff_max = Duration::seconds(1);
   Duration warn_interval = Duration::seconds(10);
+  std::optional<PartitionIndex> partition{};  // If set, it gets all records, whatever their keys.
 };
 
 // The wait after a batch has failed `failures` times (KIP-580). It doubles from retry_backoff, is

@@ -18,6 +18,7 @@
   TOOL("recover-metadata", recover_metadata)                                 \
   TOOL("remote", remote_storage)                                             \
   TOOL("replication-factor", replication_factor)                             \
+  TOOL("stray", stray_records)                                               \
   TOOL("kafka-acls", kafka_acls)                                             \
   TOOL("kafka-configs", kafka_configs)                                       \
   TOOL("kafka-broker-api-versions", kafka_broker_api_versions)               \
