@@ -44,6 +44,7 @@ Insight::Insight(NodeContext& context, Subsystem& subsystems, const LogCleaner* 
       lags_(context, client_),
       figures_(self_, client_, context.services().get<Traffic>()),
       disks_(context),
+      leftovers_(context),
       own_(context, cleaner, disks_, client_),
       min_insync_(self_, context.topic_configs(), session_),
       problems_(loop_, kProblemsKept,
@@ -86,11 +87,15 @@ void Insight::tick() {
   lags_.tick();
   figures_.tick();
   disks_.tick();
+  leftovers_.tick();
 }
 
 void Insight::find_problems(const Question& question, Function<void(Problems)> done) {
   if (question.wants_figures) return done({});
-  own_.explain(question, std::move(done));
+  const ProblemGathering all(loop_, std::move(done));
+  own_.explain(question, all.expect());
+  leftovers_.explain(question, all.expect());
+  all.gathering->all_are_asked();
 }
 
 std::vector<EndangeredPartition> Insight::endangered_by_stop() const {

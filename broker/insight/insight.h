@@ -14,6 +14,7 @@
 #include "broker/insight/disk_monitor.h"
 #include "broker/insight/lag_monitor.h"
 #include "broker/insight/last_endpoints.h"
+#include "broker/insight/leftover_monitor.h"
 #include "broker/insight/lookup.h"
 #include "broker/insight/min_insync_lookup.h"
 #include "broker/insight/own_causes.h"
@@ -85,6 +86,7 @@ class Insight final : public Subsystem, public Explainer {
   LagMonitor lags_;
   ClusterFigures figures_;
   DiskMonitor disks_;
+  LeftoverMonitor leftovers_;
   OwnCauses own_;
   MinInsyncLookup min_insync_;
   LastEndpoints last_endpoints_;
