@@ -6,6 +6,7 @@
 // replication factor, which is then INVALID_REPLICATION_FACTOR (KIP-860).
 //
 // Not in Kafka: a request with tagged field 31 is a command to the balancer, and one with field 30 is a command for a link. Neither names partitions.
+// Tagged field 29 confirms a restore of ZooKeeper, and any broker serves it.
 #include <deque>
 #include <map>
 #include <optional>
@@ -20,6 +21,7 @@
 #include "coord/balance/balancer.h"
 #include "coord/link/cluster_links.h"
 #include "coord/controller/runner.h"
+#include "coord/recovery/generation.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 
@@ -116,8 +118,30 @@ void run_link_command(CallPtr call, const AlterPartitionReassignmentsRequest& re
   });
 }
 
+void run_confirmation(CallPtr call, const AlterPartitionReassignmentsRequest& request,
+                      Loop& coordination, ZookeeperSession& session) {
+  if (!request.topics.empty())
+    return answer(std::move(call), invalid_request("A confirmation must not name partitions."), {});
+  const int32_t generation = request.confirmed_generation;
+  const Requester requester = requester_of(*call);
+  auto respond = [generation, requester, call = std::move(call)](Status status) mutable {
+    if (!status) return answer(std::move(call), status.error(), {});
+    audit_request(fmt::format("Restore of ZooKeeper confirmed: metadata generation {}", generation),
+                  requester);
+    AlterPartitionReassignmentsResponse response;
+    response.error_message = std::nullopt;
+    response.is_restore_confirmed = true;
+    reply(std::move(call), response);
+  };
+  coordination.post([&session, generation, respond = std::move(respond)]() mutable {
+    confirm_restore(session, generation, std::move(respond));
+  });
+}
+
 void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ViewHolder& view, ControllerRunner& controller,
-            Balancer& balancer, ClusterLinks& links) {
+            Balancer& balancer, ClusterLinks& links, Loop& coordination, ZookeeperSession& session) {
+  if (decoded.request.confirmed_generation >= 0)
+    return run_confirmation(std::move(call), decoded.request, coordination, session);
   if (!decoded.request.link_command.empty()) return run_link_command(std::move(call), decoded.request, links);
   if (!decoded.request.balance_command.empty()) return run_balancer(std::move(call), decoded.request, balancer);
   using Asked = AlterPartitionReassignmentsRequest::ReassignableTopic;

@@ -3,6 +3,7 @@
 // Not in Kafka: tagged field 31 of the request is a command to the balancer, and tagged field 31 of
 // the response is its report (coord/balance/balance_json.h). Kafka ignores the field.
 // Tagged field 30 is the same for links (coord/link/link_json.h).
+// Tagged field 29 confirms a restore of ZooKeeper (coord/recovery/generation.h).
 //
 // Version 1 can forbid a change of the replication factor (KIP-860).
 #pragma once
@@ -29,6 +30,7 @@ struct AlterPartitionReassignmentsRequest {
   Bytes balance_command;
   Bytes link_command{};
   bool allow_replication_factor_change = true;
+  int32_t confirmed_generation = -1;
 };
 
 inline void fields(Codec& c, AlterPartitionReassignmentsRequest::ReassignableTopic::ReassignablePartition& m) {
@@ -43,6 +45,7 @@ inline void fields(Codec& c, AlterPartitionReassignmentsRequest& m) {
   c.field(m.timeout_ms, "timeout_ms");
   c.field(m.allow_replication_factor_change, "allow_replication_factor_change", since(1));
   c.field(m.topics, "topics");
+  c.tag(m.confirmed_generation, 29, "confirmed_generation", always().or_dropped());
   c.tag(m.link_command, 30, "link_command", always().or_dropped());
   c.tag(m.balance_command, 31, "balance_command", always().or_dropped());
 }
@@ -67,6 +70,7 @@ struct AlterPartitionReassignmentsResponse {
   Bytes balance_report;
   Bytes link_report{};
   bool allow_replication_factor_change = true;
+  bool is_restore_confirmed = false;
 };
 
 inline void fields(Codec& c, AlterPartitionReassignmentsResponse::ReassignableTopicResponse::ReassignablePartitionResponse& m) {
@@ -85,6 +89,7 @@ inline void fields(Codec& c, AlterPartitionReassignmentsResponse& m) {
   c.field(m.error_code, "error_code");
   c.field(m.error_message, "error_message", always(), always());
   c.field(m.responses, "responses");
+  c.tag(m.is_restore_confirmed, 29, "is_restore_confirmed", always().or_dropped());
   c.tag(m.link_report, 30, "link_report", always().or_dropped());
   c.tag(m.balance_report, 31, "balance_report", always().or_dropped());
 }

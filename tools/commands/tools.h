@@ -9,6 +9,7 @@
 #define QUOKKA_TOOLS(TOOL)                                                   \
   TOOL("balance", balance)                                                   \
   TOOL("bench", bench)                                                       \
+  TOOL("confirm-restore", confirm_restore)                                   \
   TOOL("decommission", decommission)                                         \
   TOOL("doctor", doctor)                                                     \
   TOOL("explain", explain)                                                   \

@@ -1,0 +1,145 @@
+// quokka confirm-restore: ends the hold on deletions that follows a restore of ZooKeeper.
+#include <algorithm>
+#include <iostream>
+
+#include "coord/causes/incidents.h"
+#include "coord/causes/problem_text.h"
+#include "protocol/base/text_parts.h"
+#include "protocol/messages/alter_partition_reassignments.h"
+#include "tools/cli/client_tool.h"
+#include "tools/commands/explanations.h"
+#include "tools/commands/tools.h"
+
+namespace quokka {
+namespace confirm_restore_tool {
+namespace {
+
+constexpr Duration kPollInterval = Duration::millis(500);
+
+ToolUsage usage() {
+  return {
+      "confirm-restore",
+      "After a restore of ZooKeeper, the brokers delete nothing until an operator confirms that "
+      "the topics and configs are correct. This command shows what they would delete, and "
+      "confirms.",
+      {bootstrap_server_option(),
+       command_config_option(),
+       {"execute", Argument::NONE, "Confirm the restore. Without it, only the plan is printed."},
+       {"force", Argument::NONE,
+        "Confirm although brokers are missing or the plan is incomplete."}}};
+}
+
+struct RestorePlan {
+  std::optional<int32_t> generation;  // the latest one that a broker reports as unconfirmed
+  Problems deletions, awaited;
+  std::string gaps;  // explains why findings may be missing; empty if none are
+};
+
+bool hides_findings(const Problem& problem) {
+  return problem.kind == "broker-silent" || problem.kind == "broker-suspected" ||
+         problem.kind == "authentication-fails" || problem.kind == "zookeeper-unreachable";
+}
+
+Result<RestorePlan> read_plan(BlockingClient& client) {
+  const Result<Explanations> report = ask_why(client, {});
+  if (!report) return report.error();
+  if (!report->are_told)
+    return Error{ErrorCode::UNSUPPORTED_VERSION,
+                 "No broker reported its state. The command needs a running Quokka broker, and "
+                 "Describe on the cluster."};
+  RestorePlan plan;
+  for (const Problem& each : report->problems) {
+    if (each.kind == "restore-would-delete") plan.deletions.push_back(each);
+    if (each.kind == "restore-awaits-brokers") plan.awaited.push_back(each);
+    if (hides_findings(each)) plan.gaps += text_of(Problems{each}, client.wall_now());
+    if (each.kind != "restore-unconfirmed") continue;
+    // subject := "metadata generation " number
+    const auto generation = number_in<int32_t>(each.subject.substr(each.subject.rfind(' ') + 1));
+    if (!generation) return invalid_request("A broker reports a restore without its generation.");
+    plan.generation = std::max(plan.generation, generation);
+  }
+  if (report->problems.size() >= kReportedProblemsMax)
+    plan.gaps += "The cluster has more findings than a report can hold. Run `quokka explain`.\n";
+  return plan;
+}
+
+// Any Quokka broker can confirm, and a repeated confirmation does no harm.
+Status send_confirmation(BlockingClient& client, int32_t generation) {
+  const auto metadata = client.await_metadata();
+  if (!metadata) return metadata.error();
+  AlterPartitionReassignmentsRequest request;
+  request.confirmed_generation = generation;
+  Error failure{ErrorCode::UNSUPPORTED_VERSION, "No running broker can confirm a restore."};
+  for (const auto& broker : metadata->message.brokers) {
+    const auto response =
+        client.call<AlterPartitionReassignmentsResponse>(client.broker(broker.node_id), request);
+    if (response && response->message.is_restore_confirmed) return {};
+    const Status status = outcome_of(response);
+    // Kafka and earlier releases see an empty reassignment.
+    if (status || status.code() == ErrorCode::NOT_CONTROLLER) continue;
+    if (status.code() == ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
+      return Error{status.code(),
+                   "Cluster authorization failed: the confirmation needs Alter on the cluster."};
+    failure = status.error();
+    if (response && !is_retriable(failure.code)) break;
+  }
+  return failure;
+}
+
+Status await_release(BlockingClient& client, bool accepts_gaps) {
+  const MonoTime deadline = client.now() + client.settings().api_timeout;
+  do {
+    const Result<RestorePlan> plan = read_plan(client);
+    if (plan && !plan->generation && (accepts_gaps || plan->gaps.empty())) return {};
+    client.pause(kPollInterval);
+  } while (client.now() < deadline);
+  return Error{ErrorCode::REQUEST_TIMED_OUT,
+               "The confirmation is stored, but not every broker has reported that it resumed "
+               "deletions. Run `quokka explain`."};
+}
+
+Status run(const Options& options, BlockingClient& client) {
+  const Result<RestorePlan> plan = read_plan(client);
+  if (!plan) return plan.error();
+  if (!plan->gaps.empty()) std::cout << "This report is incomplete:\n" << plan->gaps << "\n";
+  const WallTime now = client.wall_now();
+  std::cout << text_of(plan->awaited, now);
+  const bool is_incomplete = !plan->awaited.empty() || !plan->gaps.empty();
+  if (!plan->generation) {
+    if (is_incomplete)
+      return invalid_request(
+          "It is unknown whether a restore awaits confirmation. Fix the problems above first.");
+    std::cout << "There is nothing to confirm: no broker reports an unconfirmed restore.\n";
+    return {};
+  }
+  std::cout << "ZooKeeper was restored (metadata generation " << *plan->generation
+            << "), and deletions are held.\n"
+            << (plan->deletions.empty()
+                    ? "No broker reports anything that the confirmation would delete.\n"
+                    : "The confirmation would delete:\n" + text_of(plan->deletions, now))
+            << std::flush;
+  const std::string caution =
+      "More may be deleted than this plan shows. Start the missing brokers and fix the problems "
+      "above, or add --force.";
+  if (!options.has("execute")) {
+    if (is_incomplete) std::cout << caution << "\n";
+    std::cout << "Nothing was changed. Check the topics and their configs, then add --execute.\n";
+    return {};
+  }
+  if (is_incomplete && !options.has("force"))
+    return invalid_request("The restore was not confirmed. " + caution);
+  Status status = client.persist([&] { return send_confirmation(client, *plan->generation); });
+  if (status) status = await_release(client, options.has("force"));
+  if (status) std::cout << "The restore is confirmed, and deletions have resumed.\n";
+  return status;
+}
+
+}  // namespace
+}  // namespace confirm_restore_tool
+
+int confirm_restore(const std::vector<std::string>& arguments) {
+  namespace tool = confirm_restore_tool;
+  return run_client_tool({tool::usage(), no_mistake, tool::run}, arguments);
+}
+
+}  // namespace quokka
