@@ -114,6 +114,15 @@ groups:
           summary: >-
             The controller at {{ $labels.instance }} elected a leader that was not in sync, so
             records may have been lost
+      # Only Quokka has this metric.
+      - alert: KafkaRestoreUnconfirmed
+        expr: max by (job) (kafka_server_kafkaserver_unconfirmedrestore) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            ZooKeeper was restored, so nothing is deleted and the disks fill up until you run
+            `quokka confirm-restore`
       - alert: KafkaUnderReplicatedPartitions
         expr: kafka_server_replicamanager_underreplicatedpartitions > 0
         for: 10m

@@ -48,11 +48,16 @@ const TITLES = {
   'queue-not-offered': 'Not offered',
   'queue-redelivers': 'A queue keeps redelivering',
   'queue-state-unavailable': 'The state of a queue is unavailable',
+  'restore-awaits-brokers': 'A restore of ZooKeeper waits for brokers',
+  'restore-unconfirmed': 'A restore of ZooKeeper needs confirmation',
+  'restore-would-delete': 'Confirming the restore would delete data',
   'retention-held-by-timestamp': 'Retention is blocked',
   'share-session-limit': 'Too many share sessions',
+  'stray-directory': 'Records were set aside',
   'topic-not-deleted': 'Topic deletion is pending',
   'transaction-hanging': 'Hanging transaction',
   'transaction-open': 'Long transaction',
+  'unassigned-log': 'A log belongs to no replica',
 };
 
 function subjectLink({kind, subject}) {
