@@ -269,7 +269,7 @@ $(INLINE_CODE) $(TEST_INLINE_CODE): %.o: %.h.gch
 # These folders use most of the broker's large classes, and get a second layer of precompiled headers.
 BROKER_LAYER := $(addprefix broker/,balance dashboard failover fetch group/diagnosis handlers handlers/share insight journal \
   link node peers queues queues/dead_letters queues/delivery queues/diagnosis recovery remote) \
-  $(addprefix integration-tests/,operator simulation simulation/link)
+  $(addprefix integration-tests/,operator simulation simulation/link simulation/restore)
 $(OUT)/%.broker.gch: scripts/dev/precompiled_broker.h $(OUT)/%.h.gch
 	@echo "c++   $<"
 	@$(COMPILER) $(PRECOMPILED_FLAGS) -include-pch $(OUT)/$*.h.gch -MD -MP -MT $@ -MF $(@:.gch=.d) -x c++-header $< -o $@
@@ -473,14 +473,14 @@ real-stores-test: $(OUT)/integration-tests/tiering/integration-tests all
 
 # `make simulation SEEDS=1-100` simulates one cluster per seed, in two processes. TRACE=1 prints the
 # events, ONLY=kill injects only that fault, and DISTURBED sets for how many seconds faults occur.
-# LINKS=1 simulates two linked clusters instead.
+# LINKS=1 simulates two linked clusters instead, and RESTORES=1 restores of ZooKeeper.
 SEEDS ?= 1-20
 SIMULATE := $(OUT)/integration-tests/simulation/simulate
 SIMULATION := $(OUT)/integration-tests/simulation/main.o $(call objects,$(filter integration-tests/simulation/%,$(LIBRARY_SOURCES)))
 $(SIMULATE): $(SIMULATION) $(ARCHIVES)
 	$(LINK) $(LIBS)
 simulation: $(SIMULATE)
-	@$< $(SEEDS) $(if $(LINKS),--links) $(if $(TRACE),--trace) $(if $(ONLY),--only $(ONLY)) $(if $(DISTURBED),--seconds $(DISTURBED))
+	@$< $(SEEDS) $(if $(LINKS),--links) $(if $(RESTORES),--restores) $(if $(TRACE),--trace) $(if $(ONLY),--only $(ONLY)) $(if $(DISTURBED),--seconds $(DISTURBED))
 simulation-program: $(SIMULATE)
 # Each seed must give the same run with clang (debug) and g++ (shipped).
 compare-simulations:

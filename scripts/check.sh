@@ -147,6 +147,7 @@ run_extras() {
     if ((!has_tests)); then step S3 s3-test; fi
     step "short simulation" simulation SEEDS=7-22
     step "short simulation of links" simulation LINKS=1 SEEDS=4-7
+    step "short simulation of restores" simulation RESTORES=1 SEEDS=7-26
   fi
   # The last steps often leave a CPU idle.
   if has_extra linters; then begin_in_background linters tidy LINTERS=required; fi
@@ -165,6 +166,7 @@ run_long_part() {
     simulation)
       step simulation VARIANT=shipped simulation SEEDS=1-250
       step "simulation of links" VARIANT=shipped simulation LINKS=1 SEEDS=1-40
+      step "simulation of restores" VARIANT=shipped simulation RESTORES=1 SEEDS=1-1000
       step "simulation, both compilers" compare-simulations SEEDS=1-12
       ;;
     quick-start)

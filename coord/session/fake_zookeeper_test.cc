@@ -62,6 +62,24 @@ TEST_F(FakeZookeeperTest, HoldsOperationsWhileDisconnected) {
   EXPECT_EQ(events.sessions, (std::vector{SessionEvent::established, SessionEvent::disconnected, SessionEvent::reconnected}));
 }
 
+TEST_F(FakeZookeeperTest, AClientKeepsItsSessionAfterARestoreUnlessItHasSeenAHigherZxid) {
+  const int64_t session = zk.session_id();
+  zk.create("/ephemeral", "", CreateMode::ephemeral, [](ZkOutcome, std::string) {});
+  loop.run_ready();
+  const FakeZookeeper::Backup backup = server.backup();
+  for (const auto zxids : {FakeZookeeper::Zxids::next_epoch, FakeZookeeper::Zxids::continued}) {
+    server.put("/later", "");
+    server.restore(backup, zxids);
+    zk.reconnect();
+    loop.run_ready();
+    EXPECT_FALSE(server.has("/later"));
+    EXPECT_EQ(zk.session_id() == session, zxids == FakeZookeeper::Zxids::next_epoch);
+  }
+  EXPECT_TRUE(server.has("/ephemeral"));
+  loop.advance(Duration::seconds(7));
+  EXPECT_FALSE(server.has("/ephemeral"));
+}
+
 TEST_F(FakeZookeeperTest, OutcomeOfALostWriteIsUnknown) {
   std::optional<ZkOutcome> first;
   std::optional<ZkOutcome> second;

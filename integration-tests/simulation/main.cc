@@ -1,5 +1,6 @@
 // simulate FIRST-LAST [--trace] [--only FAULT] [--seconds N]: runs seeds in two processes, says nothing of those that hold, and sums up at the end. A seed that
 // does not hold ends it with the command that plays it again. With --links, each seed simulates two linked clusters, in one process.
+// With --restores, each seed restores ZooKeeper from a backup, also in one process.
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "integration-tests/simulation/link/link_world.h"
+#include "integration-tests/simulation/restore/restore_world.h"
 #include "integration-tests/simulation/world.h"
 #include "protocol/base/log.h"
 
@@ -48,10 +50,11 @@ struct Options {
   RunSettings run;
   bool each = false;  // a line for every seed
   bool links = false;
+  bool restores = false;
 };
 
 int usage() {
-  std::fputs("usage: simulate FIRST-LAST [--trace] [--each] [--only FAULT] [--seconds N]\n       simulate FIRST-LAST --links [--trace] [--each]\n", stderr);
+  std::fputs("usage: simulate FIRST-LAST [--trace] [--each] [--only FAULT] [--seconds N]\n       simulate FIRST-LAST --links|--restores [--trace] [--each]\n", stderr);
   return 2;
 }
 
@@ -63,6 +66,8 @@ bool read_options(int argc, char** argv, Options& options) {
       options.run.trace = true;
     } else if (word == "--links") {
       options.links = true;
+    } else if (word == "--restores") {
+      options.restores = true;
     } else if (word == "--each") {
       options.each = true;
     } else if (word == "--seconds" && i + 1 < argc) {
@@ -77,7 +82,8 @@ bool read_options(int argc, char** argv, Options& options) {
       return false;
     }
   }
-  return !options.links || (!options.run.only && options.run.disturbed == RunSettings().disturbed);
+  if (options.links && options.restores) return false;
+  return !(options.links || options.restores) || (!options.run.only && options.run.disturbed == RunSettings().disturbed);
 }
 
 void run_share(const Options& options, uint64_t from, uint64_t step, int to) {
@@ -150,18 +156,20 @@ int sum_up(const Options& options, int from) {
   return violations.empty() && seeds == options.last - options.first + 1 ? 0 : 1;
 }
 
-int run_links(const Options& options) {
-  LinkCounts sum;
+// `variable` selects the same kind of run in the Makefile.
+template <class Run>
+int run_in_one_process(const Options& options, const char* variable, Run run) {
+  decltype(run(options.first).counts) sum;
   uint64_t violated = 0;
   for (uint64_t seed = options.first; seed <= options.last; ++seed) {
-    const LinkRunReport report = run_link_seed({.seed = seed, .trace = options.run.trace, .restores = seed % 7 == 0});
+    const auto report = run(seed);
     sum += report.counts;
     if (options.each || report.violation)
       std::printf("seed %" PRIu64 ": fingerprint %016" PRIx64 ", %" PRIu64 " events, %.0f s%s%s\n", seed, report.fingerprint, report.events,
                   static_cast<double>(report.simulated.us) / 1e6, report.violation ? ", " : "", report.violation.value_or("").c_str());
     if (report.violation) {
       ++violated;
-      std::printf("  again: make simulation LINKS=1 SEEDS=%" PRIu64 "-%" PRIu64 " TRACE=1\n", seed, seed);
+      std::printf("  again: make simulation %s=1 SEEDS=%" PRIu64 "-%" PRIu64 " TRACE=1\n", variable, seed, seed);
     }
     std::fflush(stdout);
   }
@@ -175,7 +183,10 @@ int main(int argc, char** argv) {
   Options options;
   if (!read_options(argc, argv, options)) return usage();
   set_log_level(options.run.trace ? LogLevel::info : LogLevel::off);
-  if (options.links) return run_links(options);
+  const bool trace = options.run.trace;
+  if (options.links)
+    return run_in_one_process(options, "LINKS", [trace](uint64_t seed) { return run_link_seed({.seed = seed, .trace = trace, .restores = seed % 7 == 0}); });
+  if (options.restores) return run_in_one_process(options, "RESTORES", [trace](uint64_t seed) { return run_restore_seed({.seed = seed, .trace = trace}); });
   int ends[2];
   if (pipe(ends) != 0) return 1;
   std::vector<pid_t> children;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
 namespace quokka {
 namespace {
@@ -59,6 +60,41 @@ void FakeZookeeper::erase(const std::string& path) {
   QUOKKA_CHECK_EQ(run(0, {ZkOp::remove(path, kAnyVersion)}).outcome, ZkOutcome::ok);
 }
 
+FakeZookeeper::Backup FakeZookeeper::backup() const {
+  Backup taken{zxid_, nodes_, {}};
+  for (const auto& [id, state] : sessions_) taken.session_timeouts[id] = state.timeout;
+  return taken;
+}
+
+void FakeZookeeper::restore(const Backup& backup, Zxids zxids) {
+  for (auto& [id, state] : sessions_) {
+    if (state.client != nullptr) state.client->disconnect();
+    if (state.expiry != 0) loop_.cancel(state.expiry);
+  }
+  const auto lost_sessions = std::exchange(sessions_, {});
+  const auto lost_nodes = std::exchange(nodes_, backup.nodes);
+  for (const auto& [id, timeout] : backup.session_timeouts) {
+    SessionState& state = sessions_[id];
+    state.timeout = timeout;
+    state.zxid_seen = INT64_MAX;  // A session that had ended has lost its watches, so no client may resume it.
+    if (const auto lost = lost_sessions.find(id); lost != lost_sessions.end()) {
+      state.zxid_seen = std::max(zxid_, lost->second.zxid_seen);
+      state.missed = lost->second.missed;
+    }
+    expire_after_timeout(id);
+  }
+  zxid_ = zxids == Zxids::continued ? backup.zxid : ((backup.zxid >> 32) + 1) << 32;
+  Transaction differences;
+  for (const auto& [path, node] : nodes_) {
+    if (node.stat.ephemeral_owner != 0) sessions_.at(node.stat.ephemeral_owner).ephemerals.insert(path);
+    if (!lost_nodes.contains(path)) differences.events.push_back({WatchEvent::created, path});
+  }
+  for (const auto& [path, node] : lost_nodes) {
+    if (!has(path)) differences.events.push_back({WatchEvent::deleted, path});
+  }
+  commit(differences);
+}
+
 int64_t FakeZookeeper::open(FakeSession* client, Duration timeout) {
   SessionState& state = sessions_[++last_session_];
   state.client = client;
@@ -68,7 +104,7 @@ int64_t FakeZookeeper::open(FakeSession* client, Duration timeout) {
 
 bool FakeZookeeper::reconnect(int64_t session, FakeSession* client) {
   auto found = sessions_.find(session);
-  if (found == sessions_.end()) return false;
+  if (found == sessions_.end() || found->second.zxid_seen > zxid_) return false;
   SessionState& state = found->second;
   if (state.expiry != 0) loop_.cancel(state.expiry);
   state.expiry = 0;
@@ -80,7 +116,12 @@ void FakeZookeeper::disconnect(int64_t session) {
   auto found = sessions_.find(session);
   if (found == sessions_.end() || found->second.client == nullptr) return;
   found->second.client = nullptr;
-  found->second.expiry = loop_.call_after(found->second.timeout, [this, session] {
+  expire_after_timeout(session);
+}
+
+void FakeZookeeper::expire_after_timeout(int64_t session) {
+  SessionState& state = sessions_.at(session);
+  state.expiry = loop_.call_after(state.timeout, [this, session] {
     sessions_[session].expiry = 0;
     expire(session);
   });

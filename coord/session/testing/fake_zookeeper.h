@@ -52,6 +52,14 @@ class FakeZookeeper {
   // The data size above which a request is refused (jute.maxbuffer).
   void set_data_bytes_max(size_t bytes) { data_bytes_max_ = bytes; }
 
+  struct Backup;
+  Backup backup() const;
+  // A single server continues with the zxids of the backup. An ensemble elects a leader, which begins the next epoch.
+  enum class Zxids { continued, next_epoch };
+  // Replaces all data, and disconnects all clients. The sessions of the backup live until they time out. FakeSession::reconnect() keeps such a session,
+  // unless its client has seen a higher zxid than the server has. As in ZooKeeper, a watch misses a znode that has only gone back to an earlier version.
+  void restore(const Backup& backup, Zxids zxids);
+
  private:
   friend class FakeSession;
 
@@ -67,6 +75,7 @@ class FakeZookeeper {
     std::vector<std::pair<WatchEvent, std::string>> missed;  // events while disconnected
     Loop::TimerId expiry = 0;
     Duration timeout;
+    int64_t zxid_seen = 0;  // by the client, before a restore
   };
   struct Event {
     WatchEvent event;
@@ -85,6 +94,7 @@ class FakeZookeeper {
   // False when the session has expired meanwhile.
   bool reconnect(int64_t session, FakeSession* client);
   void disconnect(int64_t session);
+  void expire_after_timeout(int64_t session);
 
   ZkOutcome perform(Transaction& txn, const ZkOp& op, ZkOpResult& result);
   ZkOutcome create(Transaction& txn, ZkOp op, ZkOpResult& result);
@@ -105,6 +115,13 @@ class FakeZookeeper {
   std::map<std::string, std::set<int64_t>> data_watches_;
   std::map<std::string, std::set<int64_t>> child_watches_;
   std::vector<Write> writes_;
+};
+
+// The default value is an empty ZooKeeper.
+struct FakeZookeeper::Backup {
+  int64_t zxid = 0;
+  std::map<std::string, Node> nodes{{"/", Node()}};
+  std::map<int64_t, Duration> session_timeouts;
 };
 
 // A client. When it is destroyed without close() the server keeps the session until its timeout, as after a crash.
