@@ -45,6 +45,8 @@ RecoverySubsystem::~RecoverySubsystem() {
 // them has to start first, so a start moves the cluster away from the ids that may have been lost.
 void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone done) {
   stamp_ = on_disk;
+  // The disk was cloned or reused, or another program has run on it since.
+  if (!stamp_.peers.contains(context_.self())) stamp_ = {.count = on_disk.count};
   session_ = &context_.services().get<ZookeeperSession>();
   auto check = scope_.bind([this, done = std::move(done)](const Status& status) mutable {
     if (!status) return done(status);
@@ -52,7 +54,7 @@ void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone do
     session_->add_listener(*this);
     begin_round();
   });
-  if (stamp_.peers.size() == stamp_.peers.count(context_.self())) return check(Status());
+  if (stamp_.peers.size() < 2) return check(Status());
   skip_lost_producer_ids(*session_, stamp_.producer_id_max, context_.ports().random.next(),
                          std::move(check));
 }
@@ -130,7 +132,14 @@ void RecoverySubsystem::compare(const StoredZnodes& now, bool has_recovered) {
   if (!generation) return end_round(generation.error());
   generation_ = *generation;
   const int64_t count = number_in<int64_t>(now[0].data.value_or("")).value_or(0);
-  const bool is_ahead = !has_recovered && count < stamp_.count;
+  const bool has_stamp = !stamp_.peers.empty();
+  // No other broker knew of this one, or one of its disks was offline when it reported.
+  const bool was_overlooked =
+      started_ && generation_.number > stamp_.generation &&
+      (generation_.reported.contains(context_.self())
+           ? has_stamp
+           : !generation_.is_confirmed && !generation_.awaits(context_.self()));
+  const bool is_ahead = !has_recovered && (was_overlooked || (has_stamp && count < stamp_.count));
   const bool is_held = is_ahead || !generation_.is_confirmed;
   if (is_held && !hold_.awaits_confirmation())
     log_error(
@@ -185,13 +194,14 @@ void RecoverySubsystem::raise_stamp(const StoredZnode& stored, const StoredZnode
   stamped_view_ = view->revision();
   stamp_.controller_epoch = std::max(stamp_.controller_epoch, view->controller_epoch());
   // The first metadata from a controller has only the brokers.
-  if (view->partition_count() > 0 && generation_.is_confirmed) stamp_.peers.clear();
+  if (view->partition_count() > 0 && generation_.is_confirmed) stamp_.peers = {context_.self()};
   for (const auto& [id, replicas] : view->replica_counts()) stamp_.peers.insert(id);
   for (const BrokerView& broker : view->brokers()) stamp_.peers.insert(broker.id);
   auto store = [this](const MultiResult& result) {
     if (result.outcome != ZkOutcome::ok)
       return end_round(zookeeper_error("write", stamp_path(), result.outcome));
     ++stamp_.count;
+    stamp_.peers.insert(context_.self());
     stamp_.generation = std::max(stamp_.generation, generation_.number);
     context_.services().get<LogDirectories>().store_stamp(
         stamp_, scope_.bind([this, count = stamp_.count](const Status& status) {

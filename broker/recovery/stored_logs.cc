@@ -10,6 +10,8 @@ Result<LocalLogs> list_stored_logs(Disk& disk, const std::vector<DirectoryHealth
   LocalLogs found;
   for (const DirectoryHealthPtr& directory : directories) {
     if (directory->offline()) continue;
+    if (directory->hangs())
+      return Error{ErrorCode::KAFKA_STORAGE_ERROR, "log directory " + directory->path() + " hangs"};
     const auto entries = disk.list(directory->path());
     if (!entries) return entries.error();
     for (const DirectoryEntry& entry : *entries) {

@@ -116,7 +116,8 @@ void PartitionMonitor::start_leading(const PartitionRole& role, Afterwards& afte
                             log.high_watermark(),
                             log.local().recovery_point()};
   Leadership next{Leader(start, without_adding(leader_settings(*log.config()), role.replicas.size(), role.adding.size()), now), role.reassigning};
-  if (leading()) next.core.remember_brokers(*leading());
+  // After a restore of ZooKeeper, which counts as an outage, broker epochs may be lower than before.
+  if (leading() && role.outage_epoch <= leading()->committed().leader_epoch) next.core.remember_brokers(*leading());
   // In a skipped epoch, the followers may have copied from another leader.
   if (leading() && leading()->committed().leader_epoch.next() == role.leader_epoch) next.lagging = std::move(leadership()->lagging);
   log.compaction().purged().limit_to(log.log_end());

@@ -49,7 +49,7 @@ Effects ControllerCore::on(const ControllerElected& event) {
     if (picture_.partition(tp) != nullptr)
       picture_.put_state(tp, after_foreign_controllers(state, own_controllers_since_));
   for (const TopicPartition& tp : event.unreadable) picture_.put_unreadable(tp, {});
-  inquiries_.await_brokers(event.generation.awaited());
+  if (!event.generation.is_confirmed) inquiries_.await_brokers(event.generation.awaited());
   if (!event.generation.is_applied && !event.generation.is_confirmed) distrust_all_states();
   deletions_.set_retired(event.retired);
   request_deletions(event.deletions);
@@ -353,6 +353,9 @@ Effects ControllerCore::on(const TopicDeletionsRequested& event) {
 }
 
 void ControllerCore::request_deletions(const std::set<std::string>& names) {
+  // An awaited broker may have a newer topic of the same name. The next term reads the requests
+  // again.
+  if (!inquiries_.awaited_brokers().empty()) return;
   for (const std::string& name : names) {
     const TopicPicture* topic = picture_.topic(name);
     if (!config_.delete_topics || topic == nullptr) {

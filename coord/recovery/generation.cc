@@ -1,8 +1,9 @@
 #include "coord/recovery/generation.h"
 
 #include "coord/causes/problem.h"
-#include "coord/session/compare_and_set.h"
+#include "coord/recovery/znode_transaction.h"
 #include "coord/session/ensure_path.h"
+#include "coord/znodes/paths.h"
 #include "coord/znodes/recovery.h"
 
 namespace quokka {
@@ -10,17 +11,23 @@ namespace {
 
 void set_generation_flag(ZookeeperSession& session, int32_t number, bool znodes::Generation::*flag,
                          Function<void(Status)> done) {
-  const auto edit = [number, flag](const StoredZnode& now) -> Result<ZnodeWrite> {
-    Result<znodes::Generation> stored = znodes::parse_generation(now.data.value_or(""));
+  const auto edit = [number, flag](const StoredZnodes& now) -> Result<std::vector<ZkOp>> {
+    Result<znodes::Generation> stored = znodes::parse_generation(now[0].data.value_or(""));
     if (!stored) return stored.error();
     if (stored->number != number)
       return invalid_request("The metadata is in generation " + std::to_string(stored->number) +
                              ", and not in " + std::to_string(number) +
                              ". Run the command again, and check its new plan.");
-    if (std::exchange(*stored.*flag, true)) return ZnodeWrite();
-    return ZnodeWrite{.ops = {now.put(znodes::encode(*stored))}};
+    std::vector<ZkOp> ops;
+    if (std::exchange(*stored.*flag, true)) return ops;
+    ops.push_back(now[0].put(znodes::encode(*stored)));
+    // Only a new controller stops waiting for the brokers that the operator has given up.
+    if (stored->is_confirmed && !stored->awaited().empty() && now[1].exists)
+      ops.push_back(now[1].remove());
+    return ops;
   };
-  compare_and_set(session, std::string(znodes::kGeneration), edit, std::move(done));
+  edit_znodes(session, {std::string(znodes::kGeneration), std::string(znodes::kController)}, edit,
+              std::move(done));
 }
 
 }  // namespace

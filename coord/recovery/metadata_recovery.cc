@@ -116,12 +116,16 @@ void MetadataRecovery::edit_generation(Function<void(znodes::Generation&)> chang
     std::vector<ZkOp> ops;
     if (generation_ == *stored) return ops;
     ops.push_back(now[0].put(znodes::encode(generation_)));
+    // A broker that has reported but is still ahead would begin another generation.
+    if (settings_.stamp && generation_.reported.contains(logs_.broker))
+      ops.push_back(now[3].put(std::to_string(settings_.stamp->count)));
     add_end_of_term(now[1], now[2], settings_.stamp.value_or(MetadataStamp()).controller_epoch,
                     ops);
     return ops;
   };
   edit({std::string(znodes::kGeneration), std::string(znodes::kControllerEpoch),
-        std::string(znodes::kController)},
+        std::string(znodes::kController),
+        znodes::child_path(znodes::kStamps, std::to_string(logs_.broker.value))},
        std::move(write), std::move(done));
 }
 
@@ -149,6 +153,7 @@ void MetadataRecovery::recover_cluster_id() {
 
 void MetadataRecovery::create_paths() {
   if (!settings_.executes) return join_generation();
+  ensure_path(session_, std::string(znodes::kStamps), [](const Status&) {});
   ensure_persistent_paths(session_, then(&MetadataRecovery::join_generation));
 }
 
@@ -198,7 +203,11 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   if (removals.exists && (generation_.is_confirmed || !settings_.is_ahead)) return ops;
   Result<znodes::Topic> stored =
       znode.exists ? znodes::parse_topic(topic.name, znode.data.value_or("")) : znodes::Topic();
-  if (!stored) return stored.error();
+  if (!stored && !settings_.stamp) return stored.error();
+  if (!stored) {
+    settings_.report("Skip topic " + topic.name + ": " + stored.error().message);
+    return ops;
+  }
   if (!topic.id.is_zero() && !stored->id.is_zero() && stored->id != topic.id)
     return resolve_other_id(topic.name, logs, znode, *stored);
   if (!znode.exists) ops = recover_configs(topic, logs.is_tiered, config);

@@ -69,7 +69,7 @@ INCLUDES = {
     "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/cleaner", "broker/quota"],
     "broker/queues/diagnosis": QUEUE_DELIVERY + ["broker/journal", "broker/insight", "broker/queues/delivery"],
     "broker/group/diagnosis": BROKER_REPLICA + ["broker/subsystem", "broker/group", "broker/insight", "broker/queues/diagnosis"],
-    "broker/node": BROKER_REPLICA + ["broker/subsystem", "broker/remote", "broker/balance", "broker/link", "broker/failover", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues"],
+    "broker/node": BROKER_REPLICA + ["broker/recovery", "broker/subsystem", "broker/remote", "broker/balance", "broker/link", "broker/failover", "broker/fetch", "broker/topics", "broker/control", "broker/insight", "broker/cleaner", "broker/replica", "broker/peers", "broker/handlers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues"],
     "broker/runtime": ["protocol/*", "coord/*", "broker/config", "broker/net", "broker/subsystem"],
     "broker/check": ["protocol/*", "coord/*", "broker/*"],
     "broker": ["protocol/*", "coord/*", "broker/*"],
