@@ -16,6 +16,36 @@ constexpr int32_t kThreadsWithoutDisk = 4;
 constexpr size_t kLogsProbed = 64;
 constexpr int64_t kBytesProbed = 1 << 20;
 
+// Adds the facts of `other` that make a log less trustworthy.
+ReplicaRecord merged_cautiously(ReplicaRecord own, const ReplicaRecord& other) {
+  const Offset purged_end = std::max(own.purged_end, other.purged_end);
+  if (other.integrity == LogIntegrity::recreated && own.integrity != LogIntegrity::recreated)
+    own = other;
+  own.purged_end = purged_end;
+  return own;
+}
+
+// The end of an offline log is unknown. PreviousRun::settle fills it in after the repair.
+void distrust_offline_logs(LogDirectory& directory, const LogTable& logs) {
+  const auto is_here = [&](const std::string& path) {
+    return parent_directory(path) == directory.path();
+  };
+  for (const OfflineLog& log : logs.offline_logs()) {
+    if (!log.paths.empty() && std::ranges::none_of(log.paths, is_here)) continue;
+    directory.replicas().set({log.partition, log.topic ? log.topic->topic_id : TopicId()},
+                             {LogIntegrity::recreated,
+                              log.config->cleanup_compact ? PurgedRecords::kNoLimit : Offset(0)});
+  }
+}
+
+// Returns true if the log is in another directory, whose table cannot be made durable.
+bool is_unrecorded_elsewhere(const LogDirectory& directory, const LogTable& logs,
+                             const TopicPartition& partition) {
+  const PartitionLogPtr log = logs.find(partition);
+  return log && log->health() != directory.health() &&
+         !logs.directory_of(log->health()).replicas().sync();
+}
+
 }  // namespace
 
 DirectoryLoader::DirectoryLoader(const Ports& ports, Settings settings, OnProgress progress,
@@ -259,14 +289,12 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
 
 LogIntegrity DirectoryLoader::restore_facts(LogDirectory& directory, Log& log) {
   const ReplicaKey key = replica_key(log);
-  // An operator has moved the log here, so its record is in the directory that it came from.
-  if (directory.was_clean() &&
-      !directory.checkpoint(Checkpoint::recovery_point).stored_offset(key.partition)) {
-    for (LogDirectory& other : ports_.directories) {
-      ReplicaRecord record = other.replicas().find(key);
-      if (record.integrity == LogIntegrity::intact) record = {.purged_end = record.purged_end};
-      if (record != ReplicaRecord()) directory.replicas().set(key, record);
-    }
+  // An operator may have moved the log here. Its record is then in the directory that it came from.
+  if (!directory.checkpoint(Checkpoint::recovery_point).stored_offset(key.partition)) {
+    ReplicaRecord record = directory.replicas().find(key);
+    for (LogDirectory& other : ports_.directories)
+      record = merged_cautiously(record, other.replicas().find(key));
+    directory.replicas().set(key, record);
   }
   const ReplicaRecord facts = directory.previous_run().settle(
       key, log.files().directory(), log.log_end(), log.config()->cleanup_compact);
@@ -287,11 +315,13 @@ void DirectoryLoader::renew_records(LogDirectory& directory) {
     const FutureLogPtr future = ports_.logs.find_future(key.partition);
     if (current.contains(key) || (future && future->health == directory.health())) continue;
     const ReplicaRecord stored = file.find(key);
-    if (!ports_.logs.is_offline(key.partition))
+    if (!ports_.logs.is_offline(key.partition) &&
+        !is_unrecorded_elsewhere(directory, ports_.logs, key.partition))
       file.erase(key);
     else if (stored.integrity == LogIntegrity::intact)
       file.set(key, {.purged_end = stored.purged_end});
   }
+  if (file.header().was_damaged) distrust_offline_logs(directory, ports_.logs);
   file.change_header([](DirectoryHeader& header) { header.was_damaged = false; });
   (void)file.sync();  // A full disk must not stop the start.
 }

@@ -6,9 +6,55 @@
 #include <map>
 
 #include "broker/log/directory_upkeep.h"
+#include "broker/log/foreign_shutdown.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
+namespace {
+
+bool any_has_cluster_id(const std::deque<LogDirectory>& directories) {
+  return std::ranges::any_of(
+      directories, [](const LogDirectory& each) { return each.meta().cluster_id.has_value(); });
+}
+
+// Returns the stamp with the highest count, without peers if it is outdated. It has the lowest
+// generation, so that a disk which was offline during a recovery is recovered later.
+MetadataStamp combined_stamp(Disk& disk, std::deque<LogDirectory>& directories) {
+  MetadataStamp newest;
+  int32_t generation = INT32_MAX;
+  for (LogDirectory& directory : directories) {
+    MetadataStamp stamp = directory.replicas().header().stamp;
+    if (directory.offline() || stamp.count <= 0) continue;
+    if (has_foreign_shutdown(disk, directory.path())) stamp.peers.clear();
+    generation = std::min(generation, stamp.generation);
+    if (stamp.count > newest.count || (stamp.count == newest.count && stamp.peers.empty()))
+      newest = std::move(stamp);
+  }
+  newest.generation = std::min(newest.generation, generation);
+  if (!any_has_cluster_id(directories)) newest.peers.clear();
+  return newest;
+}
+
+// Must precede the change that removes the evidence against the stamp.
+Status invalidate_stamp(LogDirectory& directory) {
+  directory.replicas().change_header([](DirectoryHeader& header) { header.stamp.peers.clear(); });
+  return directory.replicas().sync();
+}
+
+// The marker stays until the logs are loaded. If the start fails before that, it must not count
+// against the stamps that this start has stored.
+void replace_foreign_shutdown(Disk& disk, LogDirectory& directory) {
+  if (!has_foreign_shutdown(disk, directory.path()) || !invalidate_stamp(directory)) return;
+  const std::string path = directory.path() + "/" + kCleanShutdownMark;
+  const auto old = disk.read_file(path);
+  if (!old) return directory.on_error(old.error());
+  const Status status = disk.replace_file(
+      path,
+      bytes_of(old->value_or("").empty() ? kEmptyShutdownWithStamp : kCleanShutdownWithStamp));
+  if (!status) directory.on_error(status.error());
+}
+
+}  // namespace
 
 LogDirectories::LogDirectories(Disk& disk, Pool& pool, Loop& loop, Random& random,
                                Settings settings)
@@ -58,14 +104,13 @@ Result<LogDirectories::Identity> LogDirectories::open() {
                                                   std::to_string(identity.broker_id->value)};
     if (meta.cluster_id) identity.cluster_id = meta.cluster_id;
     if (meta.broker_id) identity.broker_id = meta.broker_id;
-    const MetadataStamp stamp = directory.replicas().header().stamp;
-    if (stamp.count > identity.stamp.count) identity.stamp = stamp;
     identity.has_unowned_logs |= directory.has_unowned_logs();
     identity.has_empty_directory |= directory.is_empty();
     if (&directory == &directories_.front()) identity.first_place = directory.lock_place();
   }
   if (usable == 0)
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, "none of log.dirs can be used" + reasons};
+  identity.stamp = combined_stamp(disk_, directories_);
   return identity;
 }
 
@@ -117,11 +162,14 @@ Status LogDirectories::expect_logs(const std::vector<TopicPartition>& partitions
 }
 
 Status LogDirectories::bind_identity(const std::string& cluster_id, BrokerId broker_id) {
+  if (!any_has_cluster_id(directories_))
+    for (LogDirectory& directory : directories_) (void)invalidate_stamp(directory);
   for (LogDirectory& directory : directories_) {
     if (directory.offline()) continue;
     if (auto status = directory.bind_identity(cluster_id, broker_id, scheduler_.wall_now());
         !status)
       return status;
+    replace_foreign_shutdown(disk_, directory);
   }
   return {};
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/log/foreign_shutdown.h"
 #include "broker/log/log_names.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -165,7 +166,7 @@ void LogDirectory::mark_clean_shutdown() {
   if (!replicas_.sync()) return;
   (void)disk_.replace_file(
       path() + "/" + kCleanShutdownMark,
-      bytes_of(has_records ? kCleanShutdownWithRecords : kCleanShutdownContent));
+      bytes_of(has_records ? kCleanShutdownWithRecords : kCleanShutdownWithStamp));
 }
 
 void LogDirectory::remove_lock_file() { (void)disk_.remove(path() + "/.lock"); }

@@ -224,18 +224,34 @@ Result<LogMoves::Outcome> LogMoves::take_place(Move& move) {
   return Outcome::done;
 }
 
+namespace {
+
+// Puts the record of `original` into the table of its copy, and returns true if it is durable
+// there. The copy has an earlier topic id if that was replaced during the move.
+bool copy_replica_record(const PartitionLog& original, Log& copy, ReplicaFile& records)
+    REQUIRES(*original.mutex) {
+  const ReplicaKey key = replica_key(*original.log), of_copy = replica_key(copy);
+  if (!of_copy.topic_id.is_zero()) records.set(of_copy, original.record());
+  records.set(key, original.record());
+  return records.is_durable(key) && records.is_durable(of_copy);
+}
+
+}  // namespace
+
 // Does the slow parts of the replacement in advance, while the original is still being flushed.
 Status LogMoves::prepare(Move& move) {
   if (auto status = move.copying.flush(); !status) return status;
   ReplicaFile& records = ports_.logs.directory_of(move.future->health).replicas();
-  const ReplicaKey key = replica_key(move.future->log());
+  ReplicaKey key;
   std::string original;
   {
     MutexLock lock(*move.original->mutex);
     original = move.original->log->files().directory();
     move.future->log().compaction().purged() = move.original->log->compaction().purged();
-    records.set(key, move.original->record());
+    copy_replica_record(*move.original, move.future->log(), records);
+    key = replica_key(*move.original->log);
   }
+  if (auto status = records.sync(replica_key(move.future->log())); !status) return status;
   if (auto status = records.sync(key); !status || move.is_prepared) return status;
   // If the original once replaced another log, remove its marker file first. Otherwise the two logs
   // could name each other as replaced.
@@ -288,6 +304,10 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
     return Error{ErrorCode::KAFKA_STORAGE_ERROR,
                  "the log of " + original.files().partition().str() + " is closed"};
   if (move.future->is_given_up() || move.original->being_cleaned) return std::shared_ptr<Log>();
+  // If the record has changed since prepare(), the next attempt stores it.
+  if (!copy_replica_record(*move.original, move.future->log(),
+                           ports_.logs.directory_of(move.future->health).replicas()))
+    return std::shared_ptr<Log>();
   const auto is_complete = move.copying.finish(original, ports_.scheduler.wall_now());
   if (!is_complete) return is_complete.error();
   if (!*is_complete) return std::shared_ptr<Log>();
@@ -307,7 +327,7 @@ Result<std::shared_ptr<Log>> LogMoves::replace(Move& move) {
 
 void LogMoves::finish(Move& move, Log& replaced) {
   const std::string from = replaced.files().health()->path();
-  // The record may have changed since prepare().
+  // The record may have changed during the rename.
   if (!ports_.upkeep.store_record(move.original)) ports_.upkeep.report_failures();
   if (const Status removed = ports_.logs.remove_replaced(replaced); !removed)
     return ports_.upkeep.report_failures();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/log/purged_records.h"
 #include "protocol/base/log.h"
 #include "protocol/base/text_parts.h"
 
@@ -83,9 +84,13 @@ ReplicaRecord PreviousRun::settle(const ReplicaKey& key, const std::string& path
   const std::string old_mark = path + "/quokka-recreated";
   const Result<bool> exists = disk_.exists(old_mark);
   const bool is_marked = exists && *exists;
-  const ReplicaRecord facts{
+  const bool lost_purged_end =
+      (was_damaged_ && is_compacted) || stored.purged_end == PurgedRecords::kNoLimit;
+  ReplicaRecord facts{
       is_marked ? LogIntegrity::recreated : integrity_of(key.partition, stored, log_end),
-      was_damaged_ && is_compacted ? log_end : stored.purged_end};
+      lost_purged_end ? log_end : stored.purged_end};
+  // If this start is cancelled, the next one must see that no other program has appended.
+  if (facts.integrity == LogIntegrity::recreated) facts.closed_end = log_end;
   // An intact record stays until all logs are loaded, because the start may still be cancelled.
   if (facts.integrity != LogIntegrity::intact) file_.set(key, facts);
   if (is_marked) file_.supersede(old_mark);

@@ -93,7 +93,8 @@ Result<ReplicaRecords> decode_replica_records(std::string_view text) {
   const bool is_whole = text.substr(lines.size()) == checksum_line(lines);
   RecordFields first{next_line(lines).value_or("")};
   const int32_t version = first.word() == "version" ? first.int32() : 0;
-  if (version > kReplicaRecordsVersion)
+  // Every later format must keep the first line and the checksum line.
+  if (is_whole && version > kReplicaRecordsVersion)
     return Error{ErrorCode::UNSUPPORTED_VERSION, fmt::format("it has format version {}", version)};
   if (!is_whole || version != kReplicaRecordsVersion)
     return Error{ErrorCode::CORRUPT_MESSAGE, "its checksum or its first line is wrong"};

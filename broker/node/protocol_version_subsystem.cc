@@ -4,6 +4,7 @@
 
 #include "broker/config/protocol_version.h"
 #include "broker/log/checkpoints.h"
+#include "broker/log/foreign_shutdown.h"
 #include "broker/node/config_subsystem.h"
 #include "protocol/base/log.h"
 
@@ -17,7 +18,7 @@ constexpr Duration kProbeBackoff = Duration::seconds(1);
 bool has_kafka3_log_directory(Disk& disk, const std::vector<std::string>& log_dirs) {
   return std::ranges::any_of(log_dirs, [&disk](const std::string& directory) {
     const auto marker = disk.read_file(directory + "/" + kCleanShutdownMark);
-    return marker && !marker->value_or("").empty();
+    return marker && !marker->value_or("").empty() && **marker != kEmptyShutdownWithStamp;
   });
 }
 

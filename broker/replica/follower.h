@@ -46,9 +46,15 @@ class Follower {
   bool end_is_leaders() const { return end_is_leaders_; }
   // As the leader reported it last; 0 before its first response.
   Offset leaders_high_watermark() const { return leaders_high_watermark_; }
+  // The leader's log start offset, as far as this log was committed when the leader reported it.
+  Offset due_log_start() const { return due_log_start_; }
 
   void on_appended() { end_is_leaders_ = true; }
-  void on_truncated() { end_is_leaders_ = false; }
+  void on_truncated() {
+    end_is_leaders_ = false;
+    due_log_start_ = Offset(0);
+  }
+  void on_log_start_due(Offset offset) { due_log_start_ = offset; }
   void on_leaders_high_watermark(Offset reported) { leaders_high_watermark_ = reported; }
 
   // The leader's answer to a fetch named the largest epoch at or below ours that it knows, and its end there. Its high watermark and records
@@ -73,6 +79,7 @@ class Follower {
   const bool forgot_epochs_;
   bool end_is_leaders_ = false;
   Offset leaders_high_watermark_{0};
+  Offset due_log_start_{0};
 };
 
 }  // namespace quokka

@@ -294,10 +294,24 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
     log.set_high_watermark(high_watermark);
     parked_.release_consumers(released);
   }
+  following_->on_log_start_due(std::min(leader_log_start, log.high_watermark()));
+  return follow_log_start();
+}
+
+Status PartitionFollower::follow_log_start() {
+  Log& log = *log_->log;
+  const bool is_due = following_ && following_->due_log_start() > log.log_start() &&
+                      !log.tiering().mark().is_disputed();
   // The leader may not know that the config is old, and may have applied its retention.
-  if (log.tiering().mark().is_disputed() || directories_.deletion_hold().is_active()) return {};
-  const Offset log_start = std::min(leader_log_start, log.high_watermark());
-  return log_start > log.log_start() ? log.retention().raise_log_start(log_start) : Status();
+  has_held_log_start_ = is_due && keeps_everything();
+  if (!is_due || has_held_log_start_) return {};
+  return log.retention().raise_log_start(following_->due_log_start());
+}
+
+void PartitionFollower::apply_held_log_start() {
+  if (!has_held_log_start_ || keeps_everything()) return;
+  StateLock lock(*log_->mutex);
+  (void)follow_log_start();
 }
 
 template <class Truncation>

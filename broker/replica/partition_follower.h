@@ -65,6 +65,9 @@ class PartitionFollower {
   void on_in_sync() EXCLUDES(*log_->mutex);
   // Pool. A log directory has ceased to hang. Wakes the fetcher.
   void on_disk_recovered() EXCLUDES(*log_->mutex);
+  // Pool, periodically. Follows a log start offset that arrived during the deletion hold, because a
+  // fetch session does not repeat it for an idle partition.
+  void apply_held_log_start() EXCLUDES(*log_->mutex);
 
   // --- Pool threads only: these methods truncate and wait for the fsync.
   // Truncates the log before the first batch, then appends. If the truncation leaves a gap, nothing
@@ -95,13 +98,14 @@ class PartitionFollower {
   // Raises the high watermark and the log start offset to the leader's, as far as this log reaches.
   Status follow_offsets(Offset leader_high_watermark, Offset leader_log_start,
                         ReleasedRequests& released) REQUIRES(*log_->mutex);
+  Status follow_log_start() REQUIRES(*log_->mutex);
   // These two read the log on the pool, while only their caller can change it. batch_base returns
   // the base offset of the batch that holds `offset`, or of the next batch.
   Result<Offset> batch_base(Offset offset) const EXCLUDES(*log_->mutex);
   Result<Follower::AroundTheEnd> look_around_the_end(Offset leaders_base) const
       EXCLUDES(*log_->mutex);
   // Copies the records that the truncation would remove, if they are committed, the partition
-  // has been offline, or a restore of ZooKeeper is unconfirmed.
+  // has been offline, or the deletion hold is active.
   template <class Truncation>
   Status keep_committed(Truncation decide) EXCLUDES(*log_->mutex);
   template <class Truncation>
@@ -111,7 +115,7 @@ class PartitionFollower {
   // Like truncate(), but it empties the log instead of cutting into its compacted part.
   template <class Truncation>
   Status truncate_uncompacted(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
-  bool keeps_everything() const { return directories_.deletion_hold().awaits_confirmation(); }
+  bool keeps_everything() const { return directories_.deletion_hold().is_active(); }
   bool has_room_for_copy() const EXCLUDES(*log_->mutex);
   Status keep_outdated_log(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
   void end_outdated_log() EXCLUDES(*log_->mutex);
@@ -121,6 +125,7 @@ class PartitionFollower {
   LogDirectories& directories_;
   Loop& clock_;
   std::atomic<bool> has_caught_up_{false};
+  std::atomic<bool> has_held_log_start_{false};  // It changes under the lock.
   std::atomic<LeaderEpoch> outage_epoch_{LeaderEpoch()};
 
   Follower* const& following_ GUARDED_BY(*log_->mutex);

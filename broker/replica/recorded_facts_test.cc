@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/replica/testing/partition_for_test.h"
+#include "protocol/base/crc32c.h"
 
 namespace quokka::recorded_facts_test {
 namespace {
@@ -74,8 +75,9 @@ struct Broker : testing::ReplicasOnMemory {
 
 TEST(RecordedFacts, TheHighestStampSurvivesAndOneDirectoryIsEnough) {
   Broker broker({}, {"/a", "/b"});
+  ASSERT_TRUE(broker.directories->bind_identity("cluster", kOne));
   const MetadataStamp stamp{7, 2, ControllerEpoch(3), 999, {kOne, kTwo}};
-  EXPECT_EQ(broker.store({5}), std::vector{true});
+  EXPECT_EQ(broker.store({5, 2}), std::vector{true});
   broker.directories->directories()[0]->activity().condition = DiskCondition::hanging;
   broker.directories->stop();
   EXPECT_EQ(broker.store(stamp), std::vector{true});
@@ -103,7 +105,10 @@ TEST(RecordedFacts, ANewerVersionStopsTheStartAndDamageMakesEveryFactCautious) {
   broker.follow({kOne, kTwo});
   broker.directories->close();
   std::string text = **broker.disk.read_file(kTable);
-  broker.write(kTable, "version 2\n");
+  broker.write(kTable, std::string(text).replace(0, 9, "version 3"));
+  EXPECT_TRUE(broker.reopen());
+  const std::string newer = "version 2\n";
+  broker.write(kTable, newer + "crc " + std::to_string(crc32c(bytes_of(newer))) + "\n");
   EXPECT_EQ(broker.reopen().code(), ErrorCode::UNSUPPORTED_VERSION);
   broker.write(kTable, text.replace(text.find("stamp 0"), 7, "stamp 1"));
   EXPECT_EQ(broker.reopen()->stamp.count, 0);
@@ -159,13 +164,82 @@ TEST(RecordedFacts, AClearingThatFailedIsRepeated) {
   EXPECT_EQ(broker.log()->integrity, LogIntegrity::unverified);
 }
 
-TEST(RecordedFacts, TheRecordFollowsALogThatAnOperatorHasMoved) {
-  Broker broker({}, {"/a", "/b"});
+TEST(RecordedFacts, AClearingIsDurableWhenTheRequestEnds) {
+  Broker broker;
   broker.follow({kTwo});
+  (void)broker.table->become(
+      {{kPartition, broker.topic_id, broker.registration, Broker::role(kTwo, 2, {kOne, kTwo})}});
+  EXPECT_TRUE(decode_replica_records(**broker.disk.read_file(kTable))->replicas.empty());
+  broker.run();
+}
+
+TEST(RecordedFacts, TheRecordFollowsALogThatAnOperatorHasMoved) {
+  for (const bool has_crashed : {false, true}) {
+    Broker broker({}, {"/a", "/b"});
+    broker.follow({kTwo});
+    broker.directories->close();
+    ASSERT_TRUE(broker.disk.rename("/a/" + kPartition.str(), "/b/" + kPartition.str()));
+    ASSERT_TRUE(!has_crashed || broker.disk.remove("/b/.kafka_cleanshutdown"));
+    broker.restart(false);
+    EXPECT_EQ(broker.log()->integrity, LogIntegrity::recreated);
+  }
+}
+
+TEST(RecordedFacts, DamageAlsoCountsForALogThatIsRepairedLater) {
+  LogConfig config;
+  config.cleanup_compact = true;
+  Broker broker(config);
+  broker.follow({kOne, kTwo});
   broker.directories->close();
-  ASSERT_TRUE(broker.disk.rename("/a/" + kPartition.str(), "/b/" + kPartition.str()));
+  const std::string path = "/data/" + kPartition.str();
+  ASSERT_TRUE(broker.disk.rename(path, "/data/away"));
+  broker.write(path, "no directory");
+  broker.write(kTable, "damaged");
+  broker.restart(false);
+  ASSERT_TRUE(broker.disk.remove(path));
+  ASSERT_TRUE(broker.disk.rename("/data/away", path));
   broker.restart(false);
   EXPECT_EQ(broker.log()->integrity, LogIntegrity::recreated);
+  EXPECT_EQ(broker.purged_end(), Offset(10));
+}
+
+TEST(RecordedFacts, TheStampHasTheLowestGeneration) {
+  Broker broker({}, {"/a", "/b"});
+  broker.store({5, 1});
+  broker.disk.set_room("/a", 0);
+  broker.store({7, 2});
+  EXPECT_EQ(broker.reopen({"/a", "/b", "/new"})->stamp, (MetadataStamp{7, 1}));
+}
+
+TEST(RecordedFacts, AnotherProgramOrALostIdentityInvalidatesOnlyEarlierStamps) {
+  for (const bool has_other_run : {false, true}) {
+    Broker broker;
+    ASSERT_TRUE(broker.directories->bind_identity("cluster", kOne));
+    MetadataStamp stamp{.count = 7, .peers = {kOne, kTwo}};
+    broker.store(stamp);
+    broker.directories->close();
+    broker.write(has_other_run ? kMarker : "/data/meta.properties", "");
+    for (int starts = 0; starts < 2; ++starts) {
+      const auto identity = broker.reopen();
+      EXPECT_EQ(identity->stamp, MetadataStamp{7});
+      ASSERT_TRUE(broker.directories->bind_identity("cluster", kOne));
+    }
+    ++stamp.count;
+    broker.store(stamp);
+    broker.directories->close();
+    EXPECT_EQ(broker.reopen()->stamp, stamp);
+  }
+}
+
+TEST(RecordedFacts, TheLeadersLogStartAppliesWhenTheHoldEnds) {
+  Broker broker;
+  broker.directories->deletion_hold().set(DeletionHold::State::checking);
+  broker.follow({kTwo}, Offset(4));
+  broker.table->on_tick();
+  EXPECT_EQ(broker.partition()->follower().fetch_from()->log_start, Offset(0));
+  broker.directories->deletion_hold().set(DeletionHold::State::released);
+  broker.table->on_tick();
+  EXPECT_EQ(broker.partition()->follower().fetch_from()->log_start, Offset(4));
 }
 
 TEST(RecordedFacts, ARunOfAnotherProgramOutdatesTheRecords) {

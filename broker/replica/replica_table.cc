@@ -22,7 +22,7 @@ std::optional<StrayReason> reason_to_keep(const PartitionLogPtr& log, std::optio
     if (log->log->log_end() == log->log->log_start()) return std::nullopt;
     if (outage && *outage <= log->log->epochs().latest()) outage.reset();
   }
-  if (hold.awaits_confirmation()) return StrayReason::removed_after_restore;
+  if (hold.is_active()) return StrayReason::removed_after_restore;
   return outage ? std::optional(StrayReason::removed_after_outage) : std::nullopt;
 }
 
@@ -42,6 +42,43 @@ std::set<ReplicaKey> logs_to_recreate(const LogTable& logs, const std::vector<Re
     if (has_other_id || (!log && !logs.is_offline(change.partition))) keys.insert({change.partition, change.topic_id});
   }
   return keys;
+}
+
+void note_if_recreated(PartitionLogPtr log, std::vector<PartitionLogPtr>& recreated) {
+  if (log && log->integrity == LogIntegrity::recreated) recreated.push_back(std::move(log));
+}
+
+// A replica that has joined the ISR acknowledges records, so it must not come back from a crash as recreated. Other directories may still have its
+// record from LogTable::expect_recreated. The first write of a directory covers all logs, and a timer repeats one that fails or is skipped.
+void sync_cleared_records(LogDirectories& directories, const std::vector<PartitionLogPtr>& were_recreated) {
+  std::vector<ReplicaKey> keys;
+  for (const PartitionLogPtr& log : were_recreated) {
+    StateLock lock(*log->mutex);
+    if (log->integrity != LogIntegrity::recreated) keys.push_back(replica_key(*log->log));
+  }
+  for (const DirectoryHealthPtr& health : directories.directories()) {
+    if (health->activity().condition != DiskCondition::responsive) continue;
+    for (const ReplicaKey& key : keys)
+      if (!directories.logs().directory_of(health).replicas().sync(key)) break;
+  }
+}
+
+// Any flush may store the new topic id, so the log adopts it only when its record is durable under that id.
+Status adopt_with_record(const LogTable& logs, PartitionLog& log, const PartitionMetadata& topic) {
+  const ReplicaKey key{log.partition, topic.topic_id};
+  while (true) {
+    ReplicaFile* file = nullptr;
+    {
+      MutexLock lock(*log.mutex);
+      file = &logs.directory_of(log.health()).replicas();
+      file->set(key, log.record());
+      if (log.record() == ReplicaRecord() || file->is_durable(key)) {
+        log.log->topic().adopt(topic);
+        return {};
+      }
+    }
+    if (Status status = file->sync(key); !status) return status;
+  }
 }
 
 // Returns true if the partition has a log or a future log on a disk that hangs.
@@ -198,9 +235,9 @@ Status ReplicaTable::resolve_other_id(const RoleChange& change, const PartitionL
     MutexLock lock(*log->mutex);
     is_same = is_same_topic(change, log->log->topic().metadata());
     old_id = log->log->topic().id().value_or(TopicId()).str();
-    if (is_same) log->log->topic().adopt({change.topic_id, change.topic_created});
   }
   if (is_same) {
+    if (Status status = adopt_with_record(surroundings_.directories.logs(), *log, {change.topic_id, change.topic_created}); !status) return status;
     log_warn("The topic id of {} was replaced in ZooKeeper. The topic id in the log, {}, is changed to {}, and the log is kept", change.partition,
              old_id, change.topic_id.str());
     return {};
@@ -351,8 +388,11 @@ std::vector<ReplicaTable::RoleChange> ReplicaTable::apply_postponed_roles() {
   });
   has_postponed_roles_ = !postponed_roles_.empty();
   const std::map<TopicPartition, RoleChange> postponed = postponed_roles_;
+  std::vector<PartitionLogPtr> recreated;
+  for (const auto& [name, change] : postponed) note_if_recreated(surroundings_.directories.logs().find(name), recreated);
   for (const auto& [name, change] : postponed)
     if (apply_role(find(name.topic, name.partition), change) == ErrorCode::NONE && !is_role_postponed(name)) applied.push_back(change);
+  sync_cleared_records(surroundings_.directories, recreated);
   if (!applied.empty()) surroundings_.control_news.publish();
   return applied;
 }
@@ -390,24 +430,30 @@ std::vector<ErrorCode> ReplicaTable::become(const std::vector<RoleChange>& chang
   prepare_logs(changes);
   std::vector<ErrorCode> errors;
   errors.reserve(changes.size());
+  std::vector<PartitionLogPtr> recreated;
   for (const RoleChange& change : changes) {
     if (!is_late(change)) registration_ = change.registration.value;
+    note_if_recreated(logs.find(change.partition), recreated);
     errors.push_back(become_one(change));
   }
   logs.expect_recreated({});
+  sync_cleared_records(surroundings_.directories, recreated);
   surroundings_.control_news.publish();
   return errors;
 }
 
 void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
+  std::vector<PartitionLogPtr> recreated;
   for (const TopicView& topic : topics) {
     for (const PartitionView& state : topic.partitions) {
       if (state.leader.value < 0 || std::ranges::count(state.isr, surroundings_.self) == 0) continue;
       const PartitionPtr partition = find(topic.name, state.index);
+      if (partition) note_if_recreated(partition->log(), recreated);
       if (partition && partition->leader_epoch() == state.leader_epoch) partition->follower().on_in_sync();
       if (partition && state.leader == surroundings_.self) partition->on_full_replicas(state.full_replicas);
     }
   }
+  sync_cleared_records(surroundings_.directories, recreated);
   surroundings_.control_news.publish();
 }
 
@@ -532,6 +578,7 @@ void ReplicaTable::on_tick() {
     // Again, for a fetch that was under way when a broker went may have said otherwise.
     if (live) partition->on_live_brokers(*live);
     partition->on_tick();
+    partition->follower().apply_held_log_start();
   }
 }
 
