@@ -60,7 +60,10 @@ class LogDirectories {
     // Some directory has neither meta.properties nor partitions. It is either new or the mount
     // point of a missing disk.
     bool has_empty_directory = false;
-    MetadataStamp stamp{};  // the one with the highest count among the online directories
+    // The stamp with the highest count among the online directories, and their lowest generation.
+    // It has no peers if the directories have lost their identity, or another program has run on
+    // them.
+    MetadataStamp stamp{};
   };
   // For DescribeLogDirs.
   struct DirectoryView {

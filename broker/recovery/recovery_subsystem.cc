@@ -78,21 +78,32 @@ void RecoverySubsystem::tick() {
 
 void RecoverySubsystem::on_change() {
   has_changes_ = true;
-  if (!is_round_active_ && session_ != nullptr) begin_round();
+  if (!is_round_active_ && session_ != nullptr && session_->is_connected()) begin_round();
 }
 
 // The other listeners act only when their reads have completed, so the hold precedes them.
 void RecoverySubsystem::on_session(SessionEvent event) {
   if (event != SessionEvent::established && event != SessionEvent::reconnected) return;
   if (!hold_.is_active()) hold_.set(DeletionHold::State::checking);
-  is_watching_ = false;
+  must_compare_ = true;
   begin_round();
 }
 
 void RecoverySubsystem::on_watch(WatchEvent, const std::string& path) {
-  if (path != znodes::kGeneration && path != znodes::kProducerIdBlock) return;
-  is_watching_ = false;
+  if (path == znodes::kProducerIdBlock) watch_producer_ids();
+  if (path != znodes::kGeneration) return;
+  must_compare_ = true;
   on_change();
+}
+
+void RecoverySubsystem::watch_producer_ids() {
+  session_->get(std::string(znodes::kProducerIdBlock), Watch::yes,
+                scope_.bind([this](ZkOutcome, const ZnodeData& data, const ZnodeStat&) {
+                  const auto block = znodes::parse_producer_id_block(data.value_or(""));
+                  if (!block || block->last <= stamp_.producer_id_max) return;
+                  stamp_.producer_id_max = block->last;
+                  on_change();
+                }));
 }
 
 std::string RecoverySubsystem::stamp_path() const {
@@ -104,27 +115,20 @@ void RecoverySubsystem::begin_round() {
   recovery_.reset();
   is_round_active_ = true;
   has_changes_ = false;
-  if (is_watching_) return read(false);
+  if (!std::exchange(must_compare_, false)) return raise_stamp();
   // A write passes through the ensemble's leader even if it fails, so a lagging server cannot look
   // like a restored one to the reads that follow.
   session_->create(std::string(znodes::kStamps), std::nullopt, CreateMode::persistent,
                    [](ZkOutcome, const std::string&) {});
-  is_watching_ = true;
-  const auto left = std::make_shared<int>(2);
-  for (const std::string_view path : {znodes::kGeneration, znodes::kProducerIdBlock})
-    session_->exists(std::string(path), Watch::yes,
-                     round_.bind([this, left](ZkOutcome, const ZnodeStat&) {
-                       if (--*left == 0) read(false);
-                     }));
+  session_->exists(std::string(znodes::kGeneration), Watch::yes,
+                   round_.bind([this](ZkOutcome, const ZnodeStat&) { read(false); }));
 }
 
 void RecoverySubsystem::read(bool has_recovered) {
-  read_znodes(
-      *session_,
-      {stamp_path(), std::string(znodes::kGeneration), std::string(znodes::kProducerIdBlock)},
-      round_.bind([this, has_recovered](const Result<StoredZnodes>& now) {
-        now ? compare(*now, has_recovered) : end_round(now.error());
-      }));
+  read_znodes(*session_, {stamp_path(), std::string(znodes::kGeneration)},
+              round_.bind([this, has_recovered](const Result<StoredZnodes>& now) {
+                now ? compare(*now, has_recovered) : end_round(now.error());
+              }));
 }
 
 void RecoverySubsystem::compare(const StoredZnodes& now, bool has_recovered) {
@@ -151,9 +155,9 @@ void RecoverySubsystem::compare(const StoredZnodes& now, bool has_recovered) {
   if (is_ahead || generation_.awaits(context_.self())) return recover(is_ahead, now[0].stat.mzxid);
 
   stamp_.count = std::max(stamp_.count, std::min(count, INT64_MAX / 2));
-  if (const auto block = znodes::parse_producer_id_block(now[2].data.value_or("")))
-    stamp_.producer_id_max = block->last;
-  raise_stamp(now[0], now[1]);
+  stamp_znode_ = now[0];
+  watch_producer_ids();
+  raise_stamp();
 }
 
 void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
@@ -189,7 +193,7 @@ void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
 
 // The disk is written second, so that a crash cannot leave it ahead of ZooKeeper. The next round
 // does not wait for the disk, which may hang.
-void RecoverySubsystem::raise_stamp(const StoredZnode& stored, const StoredZnode& generation) {
+void RecoverySubsystem::raise_stamp() {
   const ClusterViewPtr view = context_.view().get();
   stamped_view_ = view->revision();
   stamp_.controller_epoch = std::max(stamp_.controller_epoch, view->controller_epoch());
@@ -200,6 +204,8 @@ void RecoverySubsystem::raise_stamp(const StoredZnode& stored, const StoredZnode
   auto store = [this](const MultiResult& result) {
     if (result.outcome != ZkOutcome::ok)
       return end_round(zookeeper_error("write", stamp_path(), result.outcome));
+    stamp_znode_.stat.version = stamp_znode_.exists ? stamp_znode_.stat.version + 1 : 0;
+    stamp_znode_.exists = true;
     ++stamp_.count;
     stamp_.peers.insert(context_.self());
     stamp_.generation = std::max(stamp_.generation, generation_.number);
@@ -210,9 +216,10 @@ void RecoverySubsystem::raise_stamp(const StoredZnode& stored, const StoredZnode
         }));
     end_round({});
   };
-  std::vector ops{stored.put(std::to_string(stamp_.count + 1))};
+  std::vector ops{stamp_znode_.put(std::to_string(stamp_.count + 1))};
   // The first stamp after a recovery must not hide a second restore of the same backup.
-  if (generation.exists) ops.push_back(ZkOp::check(generation.path, kAnyVersion));
+  if (generation_.number > 0)
+    ops.push_back(ZkOp::check(std::string(znodes::kGeneration), kAnyVersion));
   session_->multi(std::move(ops), round_.bind(std::move(store)));
 }
 
@@ -221,13 +228,13 @@ void RecoverySubsystem::end_round(const Status& status) {
   last_round_ = is_connected ? status : Status();
   if (!status) {
     has_changes_ = true;
-    is_watching_ = false;
+    must_compare_ = true;
   }
   const auto brokers = std::ssize(context_.view().get()->brokers());
   const Duration pause = std::max(kStampPauseMin, Duration{kStampPausePerBroker.us * brokers});
   round_.call_after(status ? pause : kRecoveryRetry, [this] {
     is_round_active_ = false;
-    if (has_changes_) begin_round();
+    if (has_changes_) on_change();
   });
   if (!status && !is_connected) return;
   if (started_) return std::exchange(started_, nullptr)(status);
@@ -251,6 +258,7 @@ void RecoverySubsystem::stop(Task done) {
   };
   if (!waiter_ || !session_->is_connected()) return close({});
   stopped_ = context_.with_timeout(kLastStampTimeout, {}, std::move(close));
+  must_compare_ = true;  // The round that this one replaces may have a write in flight.
   begin_round();
 }
 

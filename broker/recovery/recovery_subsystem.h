@@ -36,6 +36,7 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
   void watch_control_requests();
+  void watch_producer_ids();
   void on_change();
 
   // The steps of one round. A session event abandons the round, and begins a new one.
@@ -43,7 +44,7 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   void compare(const StoredZnodes& now, bool has_recovered);
   void read(bool has_recovered);
   void recover(bool is_ahead, int64_t common_zxid);
-  void raise_stamp(const StoredZnode& stored, const StoredZnode& generation);
+  void raise_stamp();
   void end_round(const Status& status);
 
   std::string stamp_path() const;
@@ -53,11 +54,12 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   DeletionHold& hold_;
   ZookeeperSession* session_ = nullptr;
   MetadataStamp stamp_;
+  StoredZnode stamp_znode_;
   znodes::Generation generation_;
   Status last_round_;
   bool is_round_active_ = false;  // also during the pause after it
   bool has_changes_ = false;      // since the latest round began
-  bool is_watching_ = false;
+  bool must_compare_ = true;      // Otherwise the next round is one conditional write.
   uint64_t stamped_view_ = 0;
   StepDone started_;
   StepDone stopped_;

@@ -41,7 +41,8 @@ TEST_F(HungDirectoryTest, AFollowerNeitherFetchesNorTruncatesUntilTheDiskRecover
 TEST_F(HungDirectoryTest, TheRecordOfALogIsNotWrittenDuringTheHang) {
   ASSERT_EQ(broker_.become(kTwo, 1, {kTwo, kOne}), ErrorCode::NONE);
   broker_.run();
-  EXPECT_TRUE(broker_.disk.operations().empty());
+  for (const auto& operation : broker_.disk.operations())
+    EXPECT_FALSE(operation.path.starts_with(health_->path())) << operation.path;
 }
 
 TEST_F(HungDirectoryTest, NewLogsGoElsewhereOrAreCreatedWhenTheRoleIsRepeated) {

@@ -49,7 +49,7 @@ Effects ControllerCore::on(const ControllerElected& event) {
     if (picture_.partition(tp) != nullptr)
       picture_.put_state(tp, after_foreign_controllers(state, own_controllers_since_));
   for (const TopicPartition& tp : event.unreadable) picture_.put_unreadable(tp, {});
-  if (!event.generation.is_confirmed) inquiries_.await_brokers(event.generation.awaited());
+  inquiries_.set_generation(event.generation);
   if (!event.generation.is_applied && !event.generation.is_confirmed) distrust_all_states();
   deletions_.set_retired(event.retired);
   request_deletions(event.deletions);
@@ -381,6 +381,11 @@ Effects ControllerCore::on(const PartitionStatesRepaired& event) {
     outbox_.metadata(tp);
     outbox_.tell_replicas(tp);
     mark(tp);
+    // The state could not be marked as restored while it was unreadable.
+    if (state && !inquiries_.generation().is_confirmed) {
+      inquiries_.begin(tp, true);
+      continue;
+    }
     // A broker that failed in the meantime may have lost committed records, as after any failure.
     if (!state || !guard_on("A20 c")) continue;
     if (auto without = without_replicas(*state, *failed))

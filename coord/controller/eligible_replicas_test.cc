@@ -294,6 +294,16 @@ TEST_F(RestoredStateTest, LogsThatHaveDivergedWaitForTheOperator) {
   EXPECT_EQ(unclean_elections(), 1u);
 }
 
+TEST_F(RestoredStateTest, ALongerLogThatTheRetentionOfTheBackupHasCutDoesNotWin) {
+  generation.ahead = {BrokerId(1), BrokerId(2)};
+  append(3, 200, 110);
+  logs.at({BrokerId(3), tp_}).start = Offset(60);
+  elect(ControllerEpoch(2));
+  EXPECT_EQ(leader(), -1);
+  handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+  EXPECT_EQ(leader(), 1);
+}
+
 TEST_F(RestoredStateTest, OfEqualLogsTheOneWithTheOldestRecordsLeads) {
   logs.at({BrokerId(1), tp_}).start = Offset(60);
   elect(ControllerEpoch(2));

@@ -41,11 +41,11 @@ LogComparison LogInquiries::compare(const TopicPartition& tp) const {
 RestoreComparison LogInquiries::compare_restored(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   return {intersection(partition.assignment.replicas, picture_.online(tp, partition)),
-          find(tp)->logs};
+          find(tp)->logs, generation_.ahead};
 }
 
 Replicas LogInquiries::awaited_brokers() const {
-  Replicas brokers = awaited_;
+  Replicas brokers = generation_.is_confirmed ? Replicas() : generation_.awaited();
   std::erase_if(brokers, [&](BrokerId id) {
     return picture_.broker(id) != nullptr && !picture_.broker(id)->has_generations;
   });

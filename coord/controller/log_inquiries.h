@@ -60,9 +60,11 @@ class LogInquiries {
   ErrorCode check_epoch_request(BrokerId leader, const TopicPartition& tp,
                                 const AlterIsr& asked) const;
 
+  // The generation as the controller has read it at its election.
+  const znodes::Generation& generation() const { return generation_; }
+  void set_generation(znodes::Generation generation) { generation_ = std::move(generation); }
   // These brokers may have replicas that ZooKeeper lacks. Each one ends this controller's term when
   // it has added them, except for Kafka and earlier releases, which only have to register.
-  void await_brokers(Replicas brokers) { awaited_ = std::move(brokers); }
   Replicas awaited_brokers() const;
 
   // The partition must have a state.
@@ -107,7 +109,7 @@ class LogInquiries {
   const Picture& picture_;
   Outbox& outbox_;
   std::map<TopicPartition, LogInquiry> inquiries_;
-  Replicas awaited_;
+  znodes::Generation generation_;
   std::set<BrokerId> reporters_;  // the brokers that have reported logs since they registered
 };
 

@@ -18,7 +18,8 @@ bool is_prefix(const ReplicaLog& part, const ReplicaLog& whole) {
 
 }  // namespace
 
-RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& logs)
+RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& logs,
+                                     const std::set<BrokerId>& ahead)
     : logs_(logs) {
   for (const BrokerId id : online) {
     if (!logs.contains(id)) continue;
@@ -30,6 +31,17 @@ RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& 
           return other == id || is_prefix(logs.at(other), logs.at(id));
         }))
       complete_.push_back(id);
+  // A stale replica may have applied the retention of the backup. It does not lead then, because
+  // followers set aside the tail that their leader lacks, but not the head.
+  const auto lacks_head = [&](BrokerId id) {
+    return !ahead.contains(id) && std::ranges::any_of(measured_, [&](BrokerId other) {
+      const ReplicaLog& log = logs.at(other);
+      return ahead.contains(other) && log.start < std::min(log.end, logs.at(id).start);
+    });
+  };
+  fallback_ = measured_;
+  std::erase_if(fallback_, lacks_head);
+  std::erase_if(complete_, lacks_head);
 }
 
 bool RestoreComparison::is_conclusive() const {
@@ -42,13 +54,12 @@ std::optional<LeaderAndIsr> RestoreComparison::elect(const LeaderAndIsr& state) 
     const ReplicaLog& log = logs_.at(id);
     return std::tuple(log.high_watermark, log.last_epoch, log.end);
   };
-  // A stale replica may have applied the retention of the backup.
   const auto start = [&](BrokerId id) { return logs_.at(id).start; };
   LeaderAndIsr next = state;
-  next.leader = complete_.empty() ? *std::ranges::max_element(measured_, {}, committed)
+  next.leader = complete_.empty() ? *std::ranges::max_element(fallback_, {}, committed)
                                   : *std::ranges::min_element(complete_, {}, start);
   const ReplicaLog& best = logs_.at(next.leader);
-  next.isr = measured_;
+  next.isr = fallback_;
   std::erase_if(next.isr, [&](BrokerId id) {
     return logs_.at(id).last_epoch != best.last_epoch || logs_.at(id).end != best.end;
   });

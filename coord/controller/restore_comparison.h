@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "coord/controller/election.h"
 
@@ -13,7 +14,9 @@ namespace quokka {
 class RestoreComparison {
  public:
   // The comparison borrows `logs`. `online` lists the live replicas in the order of the assignment.
-  RestoreComparison(const Replicas& online, const ReplicaLogs& logs);
+  // `ahead` is Generation::ahead.
+  RestoreComparison(const Replicas& online, const ReplicaLogs& logs,
+                    const std::set<BrokerId>& ahead);
 
   // False if the logs have diverged, or if one of them is Kafka's and cannot be compared.
   bool is_conclusive() const;
@@ -26,6 +29,7 @@ class RestoreComparison {
   Replicas responders_;
   Replicas measured_;  // the responders that report a log end offset
   Replicas complete_;  // of those, the ones whose log contains all others
+  Replicas fallback_;  // the choice of an unclean election if there is no such log
 };
 
 }  // namespace quokka

@@ -164,13 +164,18 @@ void MetadataRecovery::join_generation() {
     const bool is_in_time =
         generation.awaits(logs_.broker) || logs_.topics.empty() || !generation.is_applied;
     if (settings_.is_ahead && !(is_in_time && generation.number > stamp.generation)) {
-      if (generation.is_confirmed) generation.members.clear();
-      generation = {
-          std::max(generation.number, stamp.generation) + 1, generation.members, {}, false, false};
+      if (generation.is_confirmed) generation.members = generation.ahead = {};
+      generation = {std::max(generation.number, stamp.generation) + 1,
+                    generation.members,
+                    {},
+                    false,
+                    false,
+                    generation.ahead};
     }
     if (generation.is_confirmed) return;
     generation.members.insert(stamp.peers.begin(), stamp.peers.end());
     generation.members.insert(logs_.broker);
+    if (settings_.stamp && settings_.is_ahead) generation.ahead.insert(logs_.broker);
     generation.reported.erase(logs_.broker);
   };
   edit_generation(join, then(&MetadataRecovery::skip_producer_ids));

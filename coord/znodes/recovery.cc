@@ -17,7 +17,7 @@ std::string encode(const Generation& generation) {
   JsonWriter json;
   json.open().field("version", 1).field("generation", generation.number);
   json.ids("members", generation.members).ids("reported", generation.reported);
-  json.field("applied", generation.is_applied ? 1 : 0);
+  json.ids("ahead", generation.ahead).field("applied", generation.is_applied ? 1 : 0);
   return json.field("confirmed", generation.is_confirmed ? 1 : 0).close().take();
 }
 
@@ -33,9 +33,11 @@ Result<Generation> parse_generation(std::string_view text) {
   };
   reader.integer(root, "version", 1, 1);
   Generation generation{static_cast<int32_t>(reader.integer(root, "generation", 0, INT32_MAX / 2)),
-                        brokers("members"), brokers("reported"),
+                        brokers("members"),
+                        brokers("reported"),
                         reader.integer(root, "applied", 0, 1) == 1,
-                        reader.integer(root, "confirmed", 0, 1) == 1};
+                        reader.integer(root, "confirmed", 0, 1) == 1,
+                        brokers("ahead")};
   if (!reader.ok()) return reader.error();
   return generation;
 }

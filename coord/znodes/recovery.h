@@ -2,7 +2,8 @@
 // releases ignore them.
 //
 //   /cluster/quokka_generation   {"version":1,"generation":<number>,"members":[<broker id>,...],
-//                                 "reported":[<broker id>,...],"applied":<0|1>,"confirmed":<0|1>}
+//                                 "reported":[<broker id>,...],"applied":<0|1>,"confirmed":<0|1>,
+//                                 "ahead":[<broker id>,...]}
 //   /cluster/quokka_stamps/<id>  <count>
 //   /cluster/quokka_controllers  {"version":1,"first_epoch":<epoch>,"last_epoch":<epoch>}
 #pragma once
@@ -29,6 +30,7 @@ struct Generation {
   std::set<BrokerId> reported;  // the brokers that have added their logs to ZooKeeper
   bool is_applied = true;       // A controller has marked every partition state as restored.
   bool is_confirmed = true;     // An operator has allowed deletions again.
+  std::set<BrokerId> ahead{};   // the brokers that have seen the history which ZooKeeper has lost
 
   bool awaits(BrokerId id) const { return members.contains(id) && !reported.contains(id); }
   std::vector<BrokerId> awaited() const;

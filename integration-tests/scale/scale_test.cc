@@ -142,7 +142,8 @@ class ScaleTest : public testing::Test {
     }
     const double requests = count_at_bystander(kZookeeperRequests) - before;
     fmt::print("Another broker sent {} ZooKeeper requests for {} restarts\n", requests, restarts);
-    EXPECT_LE(requests, 20 * restarts + seconds_since(begin_ns));
+    const double stamps_per_second = std::min(10.0, 100.0 / brokers_);
+    EXPECT_LE(requests, 20 * restarts + (1 + stamps_per_second) * seconds_since(begin_ns));
   }
 
   void kill_controller() {

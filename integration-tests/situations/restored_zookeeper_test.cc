@@ -100,8 +100,7 @@ TEST_F(RestoredZookeeperTest, BrokersThatStartAfterItAgreeOnTheMostCompleteLog) 
   expect_everything_works();
 }
 
-// Nobody knew better when the first one started. What the others have more is not lost.
-TEST_F(RestoredZookeeperTest, AStaleBrokerThatHasLedYieldsToTheOthers) {
+TEST_F(RestoredZookeeperTest, AStaleBrokerThatStartsFirstWaitsForTheOthers) {
   write_past_the_backup(true);  // after a crash, its log would not be trusted alone
   for (const int id : cluster_.broker_ids()) {
     if (id == preferred_) continue;
@@ -111,8 +110,7 @@ TEST_F(RestoredZookeeperTest, AStaleBrokerThatHasLedYieldsToTheOthers) {
   // The backup has the brokers' sessions, which must not count as live ones.
   ASSERT_TRUE(eventually(LocalCluster::ready_timeout_ms, [&] { return znodes_->children("/brokers/ids").empty(); }));
   cluster_.start_broker(preferred_);
-  ASSERT_TRUE(eventually(LocalCluster::ready_timeout_ms,
-                         [&] { return state()->leader == BrokerId(preferred_) && state()->leader_epoch > LeaderEpoch(100); }));
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] { return state()->eligibility.is_restored; }));
   cluster_.start_all_brokers();
   expect_everything_works();
 }

@@ -25,7 +25,9 @@ std::string retention_text(bool is_limited) { return is_limited ? "3600000" : "-
 class RestoreWorld {
  public:
   explicit RestoreWorld(const RestoreRunSettings& settings)
-      : restores_(settings.seed % 5 != 0), cluster_(settings.seed, settings.trace) {}
+      : restores_(settings.seed % 5 != 0),
+        has_stale_start_(settings.seed % 10 == 3),
+        cluster_(settings.seed, settings.trace) {}
 
   RestoreRunReport run();
 
@@ -33,6 +35,7 @@ class RestoreWorld {
   using State = BrokerMachine::State;
 
   void begin();
+  void let_stale_broker_lead();
   void operate(bool takes_backup);
   void change_topic(const std::string& topic);
   void disturb_broker();
@@ -53,7 +56,7 @@ class RestoreWorld {
   Status await_command(const std::function<void(Function<void(Status)>)>& command);
 
   const InvariantChecks invariants_;
-  const bool restores_;
+  const bool restores_, has_stale_start_;
   RestoredCluster cluster_;
   Draw& draw_ = cluster_.agenda.draw;
   RestoreChecker checker_{cluster_};
@@ -63,6 +66,7 @@ class RestoreWorld {
   std::map<std::string, std::string> min_insync_replicas_;
   std::string cluster_id_;
   FakeZookeeper::Backup backup_;
+  const BrokerMachine* kept_down_ = nullptr;
   bool has_lost_power_ = false;
   RestoreCounts counts_;
 };
@@ -70,8 +74,12 @@ class RestoreWorld {
 RestoreRunReport RestoreWorld::run() {
   const MonoTime began = cluster_.agenda.now();
   begin();
-  operate(!draw_.one_in(6));
-  fail_zookeeper();
+  if (has_stale_start_) {
+    let_stale_broker_lead();
+  } else {
+    operate(!draw_.one_in(6));
+    fail_zookeeper();
+  }
   if (draw_.one_in(8)) {
     bring_back(static_cast<size_t>(draw_.between(1, cluster_.shape.brokers)));
     fail_zookeeper();
@@ -106,10 +114,32 @@ void RestoreWorld::begin() {
     if (topic != topics_.back()) admin_.create_topic(topic, configs_of(topic));
   }
   // One recent record protects all later ones from retention, so some seeds have none.
-  const int64_t old_percent = draw_.one_in(3) ? 100 : draw_.between(0, 80);
+  int64_t old_percent = draw_.one_in(3) ? 100 : draw_.between(0, 80);
+  // A stale broker that runs alone cannot know a newer retention, and would delete its own records.
+  if (has_stale_start_) old_percent = 0;
   for (int id = 1; id <= 2; ++id)
     producers_.push_back(
         std::make_unique<ShortLivedProducers>(cluster_, checker_, id, old_percent));
+}
+
+// The broker sees nothing after the backup, so it cannot notice the restore when it starts first.
+void RestoreWorld::let_stale_broker_lead() {
+  BrokerMachine& stale = *draw_.one_of(cluster_.brokers);
+  set_record_pause(kRecordPauseMax);
+  cluster_.run_for(Duration::seconds(1));
+  stale.disconnect_session(FakeSession::UnderWay::lost);
+  cluster_.note("a backup is taken");
+  backup_ = cluster_.zookeeper.backup();
+  stale.stop();
+  cluster_.run_for(Duration::seconds(1));
+  stale.kill();
+  kept_down_ = &stale;
+  operate(false);
+  fail_zookeeper();
+  kept_down_ = nullptr;
+  cluster_.run_for(draw_.span({}, Duration::seconds(4)));
+  start(stale);
+  cluster_.run_for(draw_.span(Duration::seconds(5), Duration::seconds(15)));
 }
 
 void RestoreWorld::operate(bool takes_backup) {
@@ -349,7 +379,7 @@ void RestoreWorld::set_record_pause(Duration pause_max) {
 }
 
 void RestoreWorld::start(BrokerMachine& broker) {
-  if (broker.state() != State::down || cluster_.violation()) return;
+  if (broker.state() != State::down || &broker == kept_down_ || cluster_.violation()) return;
   if (cluster_.take_topic_conflict(BrokerId(broker.id()))) resolve_topic_conflicts(broker);
   broker.start();
 }
