@@ -278,7 +278,8 @@ Problems RecoverySubsystem::restore_problems() const {
              " have not been reported. They may have topics and records that no other broker has.",
          "Start " + brokers_text(awaited) +
              ". To go on without a broker that is lost, run kafka-leader-election.sh "
-             "--bootstrap-server BROKERS --election-type unclean --all-topic-partitions."});
+             "--bootstrap-server BROKERS --election-type unclean --all-topic-partitions "
+             "once, and add --force when you run `quokka confirm-restore --execute`."});
   return found;
 }
 

@@ -4,7 +4,21 @@
 #include "broker/log/log_names.h"
 #include "broker/log/tier_mark.h"
 
+#include <algorithm>
+
 namespace quokka {
+
+namespace {
+
+bool may_have_records(Disk& disk, const std::string& log) {
+  const auto files = disk.list(log);
+  return !files || std::ranges::any_of(*files, [](const DirectoryEntry& file) {
+    const std::optional<Offset> base = parse_segment_file_name(file.name, ".log");
+    return base && (file.size > 0 || base->value > 0);
+  });
+}
+
+}  // namespace
 
 Result<LocalLogs> list_stored_logs(Disk& disk, const std::vector<DirectoryHealthPtr>& directories) {
   LocalLogs found;
@@ -28,11 +42,20 @@ Result<LocalLogs> list_stored_logs(Disk& disk, const std::vector<DirectoryHealth
       const Result<PartitionMetadata> topic = decode_partition_metadata(read("partition.metadata"));
       LocalLogs::Logs& logs =
           found.topics[{name->partition.topic, topic ? topic->topic_id : TopicId()}];
+      if (logs.partitions.empty() || !logs.may_have_records)
+        logs.may_have_records = may_have_records(disk, directory->path() + "/" + entry.name);
       logs.partitions.insert(name->partition.partition);
       if (topic) logs.topic_created = std::max(logs.topic_created, topic->topic_created);
       logs.is_tiered = logs.is_tiered || !read(TierMark::kFile).empty();
     }
   }
+  // The empty logs of a replaced topic must not take the name of its successor.
+  std::set<std::string> with_records;
+  for (const auto& [topic, logs] : found.topics)
+    if (logs.may_have_records) with_records.insert(topic.name);
+  std::erase_if(found.topics, [&](const auto& each) {
+    return !each.second.may_have_records && with_records.contains(each.first.name);
+  });
   return found;
 }
 

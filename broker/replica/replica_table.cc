@@ -26,6 +26,13 @@ std::optional<StrayReason> reason_to_keep(const PartitionLogPtr& log, std::optio
   return outage ? std::optional(StrayReason::removed_after_outage) : std::nullopt;
 }
 
+// A controller on a restored ZooKeeper can name a topic that the log's topic has replaced.
+bool has_records_of_newer_topic(const PartitionLogPtr& log, const ReplicaTable::RoleChange& change) {
+  StateLock lock(*log->mutex);
+  const std::optional<PartitionMetadata>& topic = log->log->topic().metadata();
+  return topic && change.topic_created >= 0 && topic->topic_created > change.topic_created && log->log->log_end() > log->log->log_start();
+}
+
 // Returns the replicas that are out of sync and may get a new log.
 std::set<ReplicaKey> logs_to_recreate(const LogTable& logs, const std::vector<ReplicaTable::RoleChange>& changes, BrokerId self) {
   std::set<ReplicaKey> keys;
@@ -214,6 +221,7 @@ ErrorCode ReplicaTable::reconcile_topic_id(const RoleChange& change) {
   const PartitionPtr known = find(change.partition.topic, change.partition.partition);
   if (!known || change.topic_id.is_zero() || known->topic_id() == change.topic_id) return ErrorCode::NONE;
   if (!known->topic_id().is_zero() && is_late(change)) return ErrorCode::INCONSISTENT_TOPIC_ID;
+  if (has_records_of_newer_topic(known->log(), change)) return ErrorCode::INCONSISTENT_TOPIC_ID;
   std::optional<PartitionMetadata> of_log;
   {
     const PartitionLogPtr log = known->log();
@@ -242,7 +250,9 @@ Status ReplicaTable::resolve_other_id(const RoleChange& change, const PartitionL
              old_id, change.topic_id.str());
     return {};
   }
-  const Result<std::string> path = surroundings_.directories.logs().set_aside(change.partition, StrayReason::topic_replaced);
+  // After a restore, the log may belong to the newer of the two topics.
+  const StrayReason reason = reason_to_keep(log, std::nullopt, surroundings_.directories.deletion_hold()).value_or(StrayReason::topic_replaced);
+  const Result<std::string> path = surroundings_.directories.logs().set_aside(change.partition, reason);
   return path ? Status() : path.error();
 }
 

@@ -109,6 +109,10 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
       "Start all brokers. If one is lost for good, or if all are running and the logs have "
       "diverged, run kafka-leader-election.sh --election-type unclean --topic " +
       name.topic + " --partition " + std::to_string(name.partition.value) + ".";
+  if (partition.offline_replicas == partition.replicas)
+    problem.advice +=
+        " If all replicas are lost, first move the partition to a live broker with "
+        "kafka-reassign-partitions.sh.";
   if (partition.logs.empty()) return;
   problem.cause += " " + describe_logs(partition.logs);
   problem.advice += " It elects broker " + std::to_string(partition.logs.front().broker.value) +

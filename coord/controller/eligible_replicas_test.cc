@@ -304,6 +304,16 @@ TEST_F(RestoredStateTest, ALongerLogThatTheRetentionOfTheBackupHasCutDoesNotWin)
   EXPECT_EQ(leader(), 1);
 }
 
+TEST_F(RestoredStateTest, APartitionWhoseReplicasAreAllLostCanMoveToALiveBroker) {
+  fail({3, 2, 1});
+  elect(ControllerEpoch(2));
+  set_log(4, 0, LogIntegrity::recreated);
+  handle(ReassignmentsRequested{{{tp_, Replicas{BrokerId(4)}}}});
+  EXPECT_EQ(leader(), -1);
+  handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+  EXPECT_EQ(leader(), 4);
+}
+
 TEST_F(RestoredStateTest, OfEqualLogsTheOneWithTheOldestRecordsLeads) {
   logs.at({BrokerId(1), tp_}).start = Offset(60);
   elect(ControllerEpoch(2));

@@ -55,9 +55,9 @@ Replicas LogInquiries::awaited_brokers() const {
 bool LogInquiries::is_contested(const TopicPartition& tp) const {
   const LogInquiry* inquiry = find(tp);
   if (inquiry == nullptr) return false;
-  return inquiry->is_restored || std::ranges::any_of(compare(tp).holders(), [&](BrokerId id) {
-           return picture_.is_online(id, tp);
-         });
+  if (inquiry->is_restored) return !picture_.online(tp, *picture_.partition(tp)).empty();
+  return std::ranges::any_of(compare(tp).holders(),
+                             [&](BrokerId id) { return picture_.is_online(id, tp); });
 }
 
 bool LogInquiries::can_compare(const TopicPartition& tp) const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "coord/session/zookeeper_session.h"
+#include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
@@ -10,11 +11,17 @@ namespace quokka {
 // the next controller only compares the logs once more.
 void mark_generation_applied(ZookeeperSession& session, int32_t generation);
 
-// Allows deletions again. Fails if the cluster is in another generation than the operator has seen.
+// Allows deletions again. Partitions that only the awaited brokers can have become offline ones,
+// because clients cannot use a topic with gaps in its partition numbers.
+// Fails if the cluster is in another generation than the operator has seen.
 void confirm_restore(ZookeeperSession& session, int32_t generation, Function<void(Status)> done);
 
 // Fails with LEADER_NOT_AVAILABLE while a broker may have topics that ZooKeeper lacks. A new topic
 // could take the name of one of them.
 void check_all_topics_known(ZookeeperSession& session, Function<void(Status)> done);
+
+// Appends the operations that create a leaderless state, which makes the controller compare the
+// logs.
+void add_restored_state(const TopicPartition& tp, BrokerId replica, std::vector<ZkOp>& ops);
 
 }  // namespace quokka

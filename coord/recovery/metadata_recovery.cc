@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coord/recovery/generation.h"
 #include "coord/remote/tiering_configs.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/broker.h"
@@ -14,9 +15,6 @@
 
 namespace quokka {
 namespace {
-
-// One transaction must stay below ZooKeeper's limit of 1 MB.
-constexpr size_t kRecoveryOpsMax = 1000;
 
 // The former configs are unknown, or may be outdated, so these delete no records.
 znodes::ConfigMap configs_of_recovered(const std::string& topic,
@@ -41,17 +39,6 @@ znodes::ConfigMap configs_of_recovered(const std::string& topic,
   configs["cleanup.policy"] = "delete";
   configs["retention.ms"] = configs["retention.bytes"] = "-1";
   return configs;
-}
-
-// Without a state, the controller would take the partition for a new one and elect its first
-// replica.
-void add_restored_state(const TopicPartition& tp, BrokerId replica, std::vector<ZkOp>& ops) {
-  znodes::PartitionState state;
-  state.isr = {replica};
-  state.eligibility.is_restored = true;
-  ops.push_back(ZkOp::create(znodes::partition_path(tp.topic, tp.partition), std::nullopt));
-  ops.push_back(
-      ZkOp::create(znodes::partition_state_path(tp.topic, tp.partition), znodes::encode(state)));
 }
 
 // Fences the controller. Its successor gets an epoch that no broker has seen.
@@ -251,7 +238,8 @@ MetadataRecovery::Ops MetadataRecovery::resolve_other_id(const std::string& name
                                                          const StoredZnode& znode,
                                                          const znodes::Topic& stored) {
   const bool is_comparable = logs.topic_created >= 0 && znode.stat.czxid < settings_.common_zxid;
-  if (settings_.is_ahead && !is_comparable) conflicts_.push_back(name);
+  if (settings_.is_ahead && !is_comparable && logs.may_have_records)
+    conflicts_.push_back(name + " (" + stored.id.str() + " in ZooKeeper)");
   if (!settings_.is_ahead || !is_comparable || logs.topic_created <= znode.stat.czxid)
     return std::vector<ZkOp>();
   settings_.report("Remove the topic " + name + " of the backup, which a newer one has replaced.");
@@ -291,7 +279,8 @@ void MetadataRecovery::finish() {
               "These topics were deleted and created again, so ZooKeeper and the logs of this "
               "broker have different topic ids: " +
                   joined(conflicts_, ", ") +
-                  ". If the logs are the newer ones, run `deleteall /brokers/topics/TOPIC` in "
+                  ". The id of a log is in its partition.metadata. "
+                  "If the logs are the newer ones, run `deleteall /brokers/topics/TOPIC` in "
                   "zookeeper-shell.sh. Otherwise move these logs out of the log directories. "
                   "Then try again."});
   if (!settings_.stamp) return done({});

@@ -26,6 +26,7 @@ struct LocalLogs {
     std::set<PartitionIndex> partitions;
     int64_t topic_created = -1;  // the zxid that created the topic's znode, if it is known
     bool is_tiered = false;
+    bool may_have_records = true;
   };
 
   std::string cluster_id;

@@ -143,6 +143,14 @@ TEST_F(MetadataRecoveryTest, ATopicReplacesThatOfTheBackupOnlyIfItIsKnownToBeNew
   EXPECT_EQ(topic().partitions.at(kFirst), std::vector{BrokerId(2)});
 }
 
+TEST_F(MetadataRecoveryTest, TheConfirmationLeavesNoGapForThePartitionOfALostBroker) {
+  restore_backup();
+  ASSERT_TRUE(start(1, kOrdersId, {{PartitionIndex(1)}}));
+  ASSERT_TRUE(await([&](auto done) { confirm_restore(session_, 1, done); }));
+  EXPECT_EQ(topic().partitions[kFirst], std::vector{BrokerId(2)});
+  EXPECT_TRUE(state().eligibility.is_restored);
+}
+
 TEST_F(MetadataRecoveryTest, ALargeTopicTakesSeveralTransactions) {
   restore_backup();
   LocalLogs::Logs logs;

@@ -8,6 +8,9 @@
 
 namespace quokka {
 
+// One transaction must stay below ZooKeeper's limit of 1 MB.
+inline constexpr size_t kRecoveryOpsMax = 1000;
+
 using StoredZnodes = std::vector<StoredZnode>;
 
 // Reads the znodes without watches, so the result includes all earlier writes of the session.

@@ -88,6 +88,31 @@ TEST_F(RestoredZookeeperTest, BrokersThatRunGoOnWithWhatTheyKnow) {
   expect_everything_works();
 }
 
+TEST_F(RestoredZookeeperTest, ARecreatedTopicOutlastsTwoRestoresUnderRunningBrokers) {
+  KafkaAdmin admin(cluster_.bootstrap());
+  admin.create_topic_and_wait("orders", 2, 3);
+  // The backup must show that the brokers have seen this topic.
+  const auto stamp = [&](int id) { return znodes_->text("/cluster/quokka_stamps/" + std::to_string(id)); };
+  const std::vector before{stamp(1), stamp(2), stamp(3)};
+  admin.create_topic_and_wait("other", 1, 1);
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] { return stamp(1) != before[0] && stamp(2) != before[1] && stamp(3) != before[2]; }));
+  back_up();
+  ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
+    admin.delete_topic("orders");
+    return znodes_->children("/brokers/topics").size() == 1;
+  }));
+  admin.create_topic_and_wait("orders", 1, 3);
+  produce(30);
+  for (int round = 0; round < 2; ++round) {
+    restore();
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] {
+      const auto found = state();
+      return found && found->leader.value > 0 && found->leader_epoch > LeaderEpoch(1'000'000) && found->isr.size() == 3;
+    })) << cluster_.explanation();
+    EXPECT_EQ(records_of(cluster_.bootstrap(), "orders").size(), 30u);
+  }
+}
+
 TEST_F(RestoredZookeeperTest, BrokersThatStartAfterItAgreeOnTheMostCompleteLog) {
   write_past_the_backup();
   for (const int id : cluster_.broker_ids()) {

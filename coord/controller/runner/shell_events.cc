@@ -411,6 +411,8 @@ void ControllerRunner::Shell::set_peers(const std::vector<LiveBroker>& brokers) 
 }
 
 void ControllerRunner::Shell::send(const Send& what) {
+  // An awaited broker may have a newer topic of the same name. It gets its roles from the next controller.
+  if (const auto* roles = std::get_if<LeaderAndIsrSend>(&what); roles != nullptr && contains(core_->awaited_brokers(), roles->to)) return;
   const auto* metadata = std::get_if<MetadataSend>(&what);
   if (metadata == nullptr) return send_requests(what, {});
   for (MetadataDeltas::Part& part : deltas_->split(*metadata, core_->picture())) send_requests(std::move(part.send), part.expected);
