@@ -138,12 +138,12 @@ void RecoverySubsystem::compare(const StoredZnodes& now, bool has_recovered) {
   const int64_t count = number_in<int64_t>(now[0].data.value_or("")).value_or(0);
   const bool has_stamp = !stamp_.peers.empty();
   // No other broker knew of this one, or one of its disks was offline when it reported.
-  const bool was_overlooked =
-      started_ && generation_.number > stamp_.generation &&
-      (generation_.reported.contains(context_.self())
-           ? has_stamp
-           : !generation_.is_confirmed && !generation_.awaits(context_.self()));
-  const bool is_ahead = !has_recovered && (was_overlooked || (has_stamp && count < stamp_.count));
+  const BrokerId self = context_.self();
+  bool was_overlooked = generation_.reported.contains(self) ? has_stamp : !generation_.is_confirmed;
+  if (generation_.awaits(self)) was_overlooked = generation_.ahead.contains(self);
+  was_overlooked = was_overlooked && started_ && generation_.number > stamp_.generation;
+  const bool is_stamp_lost = has_stamp && count < stamp_.count;
+  const bool is_ahead = !has_recovered && (was_overlooked || is_stamp_lost);
   const bool is_held = is_ahead || !generation_.is_confirmed;
   if (is_held && !hold_.awaits_confirmation())
     log_error(
@@ -152,7 +152,8 @@ void RecoverySubsystem::compare(const StoredZnodes& now, bool has_recovered) {
   if (!is_held && hold_.awaits_confirmation())
     log_info("The restore of ZooKeeper is confirmed, so deletions resume");
   hold_.set(is_held ? DeletionHold::State::unconfirmed : DeletionHold::State::released);
-  if (is_ahead || generation_.awaits(context_.self())) return recover(is_ahead, now[0].stat.mzxid);
+  if (is_ahead || generation_.awaits(self))
+    return recover(is_ahead, is_stamp_lost ? now[0].stat.mzxid : -1);
 
   stamp_.count = std::max(stamp_.count, std::min(count, INT64_MAX / 2));
   stamp_znode_ = now[0];

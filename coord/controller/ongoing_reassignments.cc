@@ -193,7 +193,8 @@ bool OngoingReassignments::propose(const TopicPartition& tp, Move& move, Writes&
     refuse(tp, unreadable_state(tp));
     return false;
   }
-  if (inquiries_.is_contested(tp)) {
+  // Replicas that this request has just added must still learn of the partition.
+  if (move.step == Step::leave && inquiries_.is_contested(tp)) {
     if (answer_ && answer_->contains(tp)) refuse(tp, waits_for_logs(tp));
     return false;  // until resume_after_inquiry
   }

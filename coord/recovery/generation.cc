@@ -33,21 +33,24 @@ void set_generation_flag(ZookeeperSession& session, int32_t number, bool znodes:
               std::move(done));
 }
 
-Result<std::vector<ZkOp>> add_missing_partitions(const std::string& name, BrokerId lost,
+Result<std::vector<ZkOp>> add_missing_partitions(const std::string& name,
+                                                 const std::vector<BrokerId>& lost,
                                                  const StoredZnodes& now) {
   std::vector<ZkOp> ops;
   Result<znodes::Topic> topic = znodes::parse_topic(name, now[0].data.value_or(""));
   if (!topic || topic->partitions.empty()) return ops;
   const PartitionIndex last = topic->partitions.rbegin()->first;
   for (PartitionIndex index(0); index < last && ops.size() < kRecoveryOpsMax; ++index.value)
-    if (topic->partitions.try_emplace(index, std::vector{lost}).second)
-      add_restored_state({name, index}, lost, ops);
+    if (topic->partitions.try_emplace(index, lost).second)
+      add_restored_state({znodes::partition_path(name, index), false, {}, {}},
+                         {znodes::partition_state_path(name, index), false, {}, {}}, lost.front(),
+                         ops);
   if (!ops.empty()) ops.push_back(now[0].put(znodes::encode(*topic)));
   return ops;
 }
 
-void fill_gaps(ZookeeperSession& session, std::vector<std::string> topics, BrokerId lost,
-               Function<void(Status)> done) {
+void fill_gaps(ZookeeperSession& session, std::vector<std::string> topics,
+               const std::vector<BrokerId>& lost, Function<void(Status)> done) {
   if (topics.empty()) return done({});
   const std::string name = std::move(topics.back());
   topics.pop_back();
@@ -61,13 +64,13 @@ void fill_gaps(ZookeeperSession& session, std::vector<std::string> topics, Broke
 
 }  // namespace
 
-void add_restored_state(const TopicPartition& tp, BrokerId replica, std::vector<ZkOp>& ops) {
+void add_restored_state(const StoredZnode& parent, const StoredZnode& znode, BrokerId replica,
+                        std::vector<ZkOp>& ops) {
   znodes::PartitionState state;
   state.isr = {replica};
   state.eligibility.is_restored = true;
-  ops.push_back(ZkOp::create(znodes::partition_path(tp.topic, tp.partition), std::nullopt));
-  ops.push_back(
-      ZkOp::create(znodes::partition_state_path(tp.topic, tp.partition), znodes::encode(state)));
+  if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
+  ops.push_back(znode.put(znodes::encode(state)));
 }
 
 void mark_generation_applied(ZookeeperSession& session, int32_t generation) {
@@ -79,13 +82,16 @@ void confirm_restore(ZookeeperSession& session, int32_t generation, Function<voi
     if (!status) return done(status);
     set_generation_flag(session, generation, &znodes::Generation::is_confirmed, std::move(done));
   };
-  auto give_up = [&session, confirm = std::move(confirm)](const Result<StoredZnodes>& now) mutable {
+  auto give_up = [&session, generation,
+                  confirm = std::move(confirm)](const Result<StoredZnodes>& now) mutable {
     if (!now) return confirm(now.error());
     const auto stored = znodes::parse_generation(now->front().data.value_or(""));
-    if (!stored || stored->is_confirmed || stored->awaited().empty()) return confirm({});
+    if (!stored || stored->number != generation || stored->is_confirmed ||
+        stored->awaited().empty())
+      return confirm({});
     session.get_children(
         std::string(znodes::kTopics), Watch::no,
-        [&session, lost = stored->awaited().front(), confirm = std::move(confirm)](
+        [&session, lost = stored->awaited(), confirm = std::move(confirm)](
             ZkOutcome outcome, std::vector<std::string> topics, const ZnodeStat&) mutable {
           if (outcome != ZkOutcome::ok)
             return confirm(zookeeper_error("list", znodes::kTopics, outcome));

@@ -1,7 +1,7 @@
 // Operations on /cluster/quokka_generation. Their callbacks run on the session's loop.
 #pragma once
 
-#include "coord/session/zookeeper_session.h"
+#include "coord/session/compare_and_set.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 
@@ -22,6 +22,7 @@ void check_all_topics_known(ZookeeperSession& session, Function<void(Status)> do
 
 // Appends the operations that create a leaderless state, which makes the controller compare the
 // logs.
-void add_restored_state(const TopicPartition& tp, BrokerId replica, std::vector<ZkOp>& ops);
+void add_restored_state(const StoredZnode& parent, const StoredZnode& znode, BrokerId replica,
+                        std::vector<ZkOp>& ops);
 
 }  // namespace quokka

@@ -178,11 +178,23 @@ void MetadataRecovery::skip_producer_ids() {
 
 void MetadataRecovery::recover_next_topic() {
   if (logs_.topics.empty()) return finish();
-  const auto next = logs_.topics.extract(logs_.topics.begin());
-  const std::string& name = next.key().name;
-  edit({znodes::topic_path(name), znodes::config_path(znodes::ConfigType::topics, name),
-        znodes::delete_topic_path(name), znodes::removal_record_path(logs_.broker, name)},
-       std::bind_front(&MetadataRecovery::recover_topic, this, next.key(), next.mapped()),
+  const LocalLogs::Topic topic = logs_.topics.begin()->first;
+  LocalLogs::Logs& left = logs_.topics.begin()->second;
+  LocalLogs::Logs part = left;
+  part.partitions.clear();
+  const std::string& name = topic.name;
+  std::vector paths{znodes::topic_path(name), znodes::config_path(znodes::ConfigType::topics, name),
+                    znodes::delete_topic_path(name),
+                    znodes::removal_record_path(logs_.broker, name)};
+  // A controller that has outlived the restore may have written states of unassigned partitions.
+  while (!left.partitions.empty() && paths.size() < kRecoveryOpsMax) {
+    const PartitionIndex index = left.partitions.extract(left.partitions.begin()).value();
+    part.partitions.insert(index);
+    paths.push_back(znodes::partition_path(name, index));
+    paths.push_back(znodes::partition_state_path(name, index));
+  }
+  if (left.partitions.empty()) logs_.topics.erase(topic);
+  edit(std::move(paths), std::bind_front(&MetadataRecovery::recover_topic, this, topic, part),
        then(&MetadataRecovery::recover_next_topic));
 }
 
@@ -211,11 +223,13 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   if (stored->id.is_zero()) stored->id = topic.id;
   std::vector<std::string> added;
   std::vector<ZkOp> states;
+  auto read = now.begin() + 4;
   for (const PartitionIndex index : logs.partitions) {
-    if (states.size() >= kRecoveryOpsMax && settings_.executes) break;
+    const StoredZnode& parent = *read++;
+    const StoredZnode& state = *read++;
     std::vector<BrokerId>& replicas = stored->partitions[index];
     if (std::ranges::count(replicas, logs_.broker) > 0) continue;
-    if (replicas.empty()) add_restored_state({topic.name, index}, logs_.broker, states);
+    if (replicas.empty()) add_restored_state(parent, state, logs_.broker, states);
     replicas.push_back(logs_.broker);
     added.push_back(std::to_string(index.value));
   }

@@ -151,6 +151,14 @@ TEST_F(MetadataRecoveryTest, TheConfirmationLeavesNoGapForThePartitionOfALostBro
   EXPECT_TRUE(state().eligibility.is_restored);
 }
 
+TEST_F(MetadataRecoveryTest, TheStateOfAnUnassignedPartitionIsReplaced) {
+  restore_backup();
+  ASSERT_TRUE(start(1, kOrdersId, {{PartitionIndex(1)}}));
+  zookeeper_.put(state_path_, "{}");
+  ASSERT_TRUE(start(2));
+  EXPECT_TRUE(state().eligibility.is_restored);
+}
+
 TEST_F(MetadataRecoveryTest, ALargeTopicTakesSeveralTransactions) {
   restore_backup();
   LocalLogs::Logs logs;
