@@ -295,6 +295,7 @@ TEST_F(RestoredStateTest, LogsThatHaveDivergedWaitForTheOperator) {
 }
 
 TEST_F(RestoredStateTest, ALongerLogThatTheRetentionOfTheBackupHasCutDoesNotWin) {
+  states.at(tp_).eligibility.outage_epoch = LeaderEpoch(200);
   generation.ahead = {BrokerId(1), BrokerId(2)};
   append(3, 200, 110);
   logs.at({BrokerId(3), tp_}).start = Offset(60);

@@ -40,8 +40,10 @@ LogComparison LogInquiries::compare(const TopicPartition& tp) const {
 
 RestoreComparison LogInquiries::compare_restored(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
+  // A stale replica can only have come to lead through an outage.
+  const bool may_have_stale_leader = partition.state->eligibility.outage_epoch.value >= 0;
   return {intersection(partition.assignment.replicas, picture_.online(tp, partition)),
-          find(tp)->logs, generation_.ahead};
+          find(tp)->logs, may_have_stale_leader ? generation_.ahead : std::set<BrokerId>()};
 }
 
 Replicas LogInquiries::awaited_brokers() const {
