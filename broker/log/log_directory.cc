@@ -140,6 +140,8 @@ bool LogDirectory::is_unfinished(std::string_view name) {
   if (name == DirectorySpace::kProbeFile) return true;
   if (!name.ends_with(".tmp")) return false;
   name.remove_suffix(4);
+  // A stamp may be in progress while the logs are loaded. The next write replaces a leftover.
+  if (name == ReplicaFile::kName) return false;
   if (name == kCleanShutdownMark || name == "meta.properties" || name.starts_with("quokka-"))
     return true;
   const auto names = {kRecoveryPoints, kHighWatermarks, kLogStarts, kFirstDirtyOffsets};
