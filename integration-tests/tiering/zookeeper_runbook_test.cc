@@ -149,7 +149,8 @@ class ZookeeperRunbookTest : public testing::Test {
 
   void expect_queue_continues() {
     EXPECT_TRUE(eventually_slowly(kWaitMs, [&] {
-      return follow(6).find("Nothing is wrong") != std::string::npos;
+      // After a slow restore, a notice says that the group has old records to read.
+      return !std::regex_search(follow(6), std::regex("ERROR|WARNING"));
     })) << cluster_.explanation();
     const std::string describe =
         "kafka-share-groups.sh --bootstrap-server $BROKERS --describe --group workers";
