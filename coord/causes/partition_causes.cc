@@ -106,8 +106,8 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
   if (!partition.offline_replicas.empty())
     problem.cause += " It lacks the log of " + brokers_text(partition.offline_replicas) + ".";
   problem.advice =
-      "Start all brokers. If one is lost for good, or if all are running and the logs have "
-      "diverged, run kafka-leader-election.sh --election-type unclean --topic " +
+      "Start all brokers. If one is lost for good, or if all are running but no log has the "
+      "records of all others, run kafka-leader-election.sh --election-type unclean --topic " +
       name.topic + " --partition " + std::to_string(name.partition.value) + ".";
   if (partition.offline_replicas == partition.replicas)
     problem.advice +=

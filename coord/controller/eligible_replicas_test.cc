@@ -305,6 +305,17 @@ TEST_F(RestoredStateTest, ALongerLogThatTheRetentionOfTheBackupHasCutDoesNotWin)
   EXPECT_EQ(leader(), 1);
 }
 
+TEST_F(RestoredStateTest, AnUncleanElectionPrefersManyNewRecordsToAFewOldOnes) {
+  states.at(tp_).eligibility.outage_epoch = LeaderEpoch(200);
+  generation.ahead = {BrokerId(1), BrokerId(2)};
+  append(3, 200, 5000);
+  logs.at({BrokerId(3), tp_}).start = Offset(1000);
+  elect(ControllerEpoch(2));
+  EXPECT_EQ(leader(), -1);
+  handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+  EXPECT_EQ(leader(), 3);
+}
+
 TEST_F(RestoredStateTest, APartitionWhoseReplicasAreAllLostCanMoveToALiveBroker) {
   fail({3, 2, 1});
   elect(ControllerEpoch(2));

@@ -33,15 +33,23 @@ RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& 
       complete_.push_back(id);
   // A stale replica may have applied the retention of the backup. It does not lead then, because
   // followers set aside the tail that their leader lacks, but not the head.
-  const auto lacks_head = [&](BrokerId id) {
-    return !ahead.contains(id) && std::ranges::any_of(measured_, [&](BrokerId other) {
-      const ReplicaLog& log = logs.at(other);
-      return ahead.contains(other) && log.start < std::min(log.end, logs.at(id).start);
-    });
+  const auto lacks_head_of = [&](BrokerId id, BrokerId other) {
+    const ReplicaLog& log = logs.at(other);
+    return !ahead.contains(id) && ahead.contains(other) &&
+           log.start < std::min(log.end, logs.at(id).start);
+  };
+  // A log that ends before its leader's begins is set aside as a whole, so an unclean election can
+  // take the one with more records.
+  const auto outweighs = [&](BrokerId id, BrokerId other) {
+    const ReplicaLog &own = logs.at(id), &log = logs.at(other);
+    return log.end < own.start && log.end - log.start < own.end - own.start;
   };
   fallback_ = measured_;
-  std::erase_if(fallback_, lacks_head);
-  std::erase_if(complete_, lacks_head);
+  for (const BrokerId other : measured_) {
+    std::erase_if(complete_, [&](BrokerId id) { return lacks_head_of(id, other); });
+    std::erase_if(fallback_,
+                  [&](BrokerId id) { return lacks_head_of(id, other) && !outweighs(id, other); });
+  }
 }
 
 bool RestoreComparison::is_conclusive() const {

@@ -74,12 +74,15 @@ std::string RestoreChecker::unrest() const {
 bool RestoreChecker::has_diverged(const TopicPartition& tp) const {
   znodes::Topic topic = cluster_.topic(tp.topic);
   RecordsOnDisk seen;
+  size_t longest = 0;
   for (const BrokerId id : topic.partitions[tp.partition]) {
     if (topic_id_on(cluster_.broker(id), tp.str()) != topic.id) continue;
-    for (const auto& [offset, record] : records_on(cluster_.broker(id), tp.str()))
+    const RecordsOnDisk records = records_on(cluster_.broker(id), tp.str());
+    longest = std::max(longest, records.size());
+    for (const auto& [offset, record] : records)
       if (seen.emplace(offset, record).first->second != record) return true;
   }
-  return false;
+  return longest < seen.size();
 }
 
 RecordsOnDisk RestoreChecker::leader_records(const TopicPartition& tp) const {
