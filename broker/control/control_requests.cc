@@ -22,16 +22,19 @@ ErrorCode ControlRequests::check_fence(const ControlFence& fence) const {
   if (guard_on("H32 f") && fence.broker_epoch.value != -1 && fence.broker_epoch.value < ports_.broker_epoch.load())
     return ErrorCode::STALE_BROKER_EPOCH;
   if (guard_on("H31 a") && fence.controller_epoch < newest_epoch_) return ErrorCode::STALE_CONTROLLER_EPOCH;
-  return ErrorCode::NONE;
+  return fence.deletes_logs && !ports_.guard.may_obey(fence.controller_epoch) ? kMustRetry : ErrorCode::NONE;
 }
 
 // On the queue again, with what ZooKeeper says. A server of it may be a little behind.
-ErrorCode ControlRequests::admit(ControllerEpoch asked, ZkOutcome outcome, const ZnodeData& data) {
+ErrorCode ControlRequests::admit(const ControlFence& fence, ZkOutcome outcome, const ZnodeData& data) {
+  const ControllerEpoch asked = fence.controller_epoch;
   const auto known = outcome == ZkOutcome::ok ? znodes::parse_controller_epoch(data.value_or(""))
                                               : Error{ErrorCode::UNKNOWN_SERVER_ERROR, "ZooKeeper does not answer"};
   if (guard_on("H31 e") && known && *known > asked) return ErrorCode::STALE_CONTROLLER_EPOCH;
+  if (!ports_.guard.may_obey(asked)) return kMustRetry;
   if (!guard_on("B33") || (known && *known == asked)) {
     newest_epoch_ = asked;
+    newest_controller_ = fence.controller;
     return ErrorCode::NONE;
   }
   log_warn_every(Duration::seconds(10),
@@ -45,17 +48,23 @@ ErrorCode ControlRequests::admit(ControllerEpoch asked, ZkOutcome outcome, const
 void ControlRequests::begin(const ControlFence& fence, Function<void(ErrorCode error, Task done)> work) {
   ports_.queue.begin([this, fence, work = std::move(work)](Task done) mutable {
     const ErrorCode error = check_fence(fence);
-    if (error != ErrorCode::NONE || fence.controller_epoch == newest_epoch_) return work(error, std::move(done));
-    ports_.coordination.post([this, asked = fence.controller_epoch, work = std::move(work), done = std::move(done)]() mutable {
+    const bool is_known = fence.controller_epoch == newest_epoch_ && fence.controller == newest_controller_;
+    if (error != ErrorCode::NONE || is_known) return work(error, std::move(done));
+    ports_.coordination.post([this, fence, work = std::move(work), done = std::move(done)]() mutable {
       ports_.session.get(
           std::string(znodes::kControllerEpoch), Watch::no,
-          [this, asked, work = std::move(work), done = std::move(done)](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
-            ports_.pool.run([this, asked, outcome, data, work = std::move(work), done = std::move(done)]() mutable {
-              work(admit(asked, outcome, data), std::move(done));
+          [this, fence, work = std::move(work), done = std::move(done)](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
+            ports_.pool.run([this, fence, outcome, data, work = std::move(work), done = std::move(done)]() mutable {
+              work(admit(fence, outcome, data), std::move(done));
             });
           });
     });
   });
+}
+
+void ControlRequests::ask_to_retry(Call& call, Task done) {
+  call.close("the controller must repeat its request after this broker has checked that ZooKeeper's data is current");
+  done();
 }
 
 void ControlRequests::after_slow_disks(std::vector<DirectoryHealthPtr> directories, Task then) {

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "broker/log/directory_health.h"
+#include "broker/replica/restore_guard.h"
+#include "broker/request/call.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/function.h"
@@ -22,6 +24,8 @@ struct ControlFence {
   ControllerEpoch controller_epoch;
   BrokerEpoch broker_epoch;
   bool kraft = false;
+  BrokerId controller{};
+  bool deletes_logs = false;
 };
 
 class ControlRequests {
@@ -32,12 +36,18 @@ class ControlRequests {
     Loop& coordination;  // of the session
     ZookeeperSession& session;
     const std::atomic<int64_t>& broker_epoch;  // czxid of this broker's registration; -1 while it has none
+    RestoreGuard& guard;
   };
   explicit ControlRequests(Ports ports) : ports_(ports) {}
 
   // Any thread. `work` runs on the pool, one after another, with NONE, STALE_BROKER_EPOCH or STALE_CONTROLLER_EPOCH, and calls `done` in the end. A
   // controller epoch that ZooKeeper knows is remembered. One that it does not know, or not yet, counts for this request only.
   void begin(const ControlFence& fence, Function<void(ErrorCode error, Task done)> work);
+  // `work` gets this error for a new controller, or for the deletion of a log, unless RestoreGuard::may_obey(). It must then call ask_to_retry(), which
+  // closes the connection, because controllers do not repeat a request that has a response.
+  static constexpr ErrorCode kMustRetry = ErrorCode::BROKER_NOT_AVAILABLE;
+  static void ask_to_retry(Call& call, Task done);
+  RestoreGuard& guard() const { return ports_.guard; }
   // Any thread. Other work on replicas, in turn with these requests.
   void run(Task work) { ports_.queue.run(std::move(work)); }
   // Of the controller whose word was last accepted. Within `work` only.
@@ -56,10 +66,11 @@ class ControlRequests {
  private:
   void await_verdicts(std::vector<DirectoryHealthPtr> slow, Task then);
   ErrorCode check_fence(const ControlFence& fence) const;
-  ErrorCode admit(ControllerEpoch asked, ZkOutcome outcome, const ZnodeData& data);
+  ErrorCode admit(const ControlFence& fence, ZkOutcome outcome, const ZnodeData& data);
 
   const Ports ports_;
   ControllerEpoch newest_epoch_;
+  BrokerId newest_controller_;  // A restored ZooKeeper can give the same epoch to another broker.
   std::atomic<int64_t> coordinator_blocked_us_{INT64_MIN};
 };
 

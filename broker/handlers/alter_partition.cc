@@ -45,6 +45,10 @@ AlterIsr proposal_of(const AlterPartitionRequest::TopicData& topic, const AlterP
 void answer(CallPtr call, const AlterIsrAnswer& outcome, const TopicNames& names) {
   AlterPartitionResponse response;
   response.error_code = outcome.error;
+  if (!outcome.partitions.empty()) {
+    response.term = outcome.stamp.term;
+    response.term_count = outcome.stamp.count;
+  }
   // Partitions of one topic stand together, topics in the order asked.
   std::map<std::pair<std::string, TopicId>, size_t> places;
   std::vector<Topic> topics;

@@ -93,6 +93,56 @@ TEST_F(ControlRequestsTest, H31RequestsOfAnEarlierControllerAreRefused) {
   EXPECT_FALSE(has_replica());
 }
 
+TEST_F(ControlRequestsTest, NewControllersAndDeletionsWaitUntilTheBrokerHasCheckedZookeeper) {
+  ASSERT_EQ(lead(5, 50, 3).partition, ErrorCode::NONE);
+  broker_->restore_guard.obeys = false;
+  EXPECT_EQ(lead(5, 50, 4).partition, ErrorCode::NONE) << "a failover by the known controller goes on";
+  const auto is_closed = [&](int32_t controller, int32_t epoch, bool deletes) {
+    const std::vector<StopReplicaRequest::StopReplicaTopicState::StopReplicaPartitionState> partitions{{PartitionIndex(0), LeaderEpoch(9), deletes}};
+    const std::vector<StopReplicaRequest::StopReplicaTopicState> topics{{"t", partitions}};
+    StopReplicaRequest request;
+    request.controller_id = BrokerId(controller);
+    request.controller_epoch = ControllerEpoch(epoch);
+    request.topic_states = topics;
+    CallUnderTest call(cluster_.loop, request, 4);
+    handle_stop_replica(*broker_->services, call.take());
+    cluster_.loop.run_ready();
+    return call.outcome().closed.has_value();
+  };
+  EXPECT_TRUE(is_closed(0, 5, true));
+  EXPECT_TRUE(is_closed(2, 5, false));
+  EXPECT_TRUE(is_closed(0, 6, false));
+  ASSERT_TRUE(has_replica());
+  broker_->restore_guard.obeys = true;
+  EXPECT_FALSE(is_closed(0, 5, true));
+  EXPECT_FALSE(has_replica());
+}
+
+TEST_F(ControlRequestsTest, ALeaderCommitsOnlyWhenTheControllersStampIsStored) {
+  const std::vector<BrokerId> self = {leader_};
+  std::vector<LeaderAndIsrRequest::LeaderAndIsrPartitionState> states(1);
+  states[0].partition_index = PartitionIndex(0);
+  states[0].leader = leader_;
+  states[0].isr = states[0].replicas = self;
+  const std::vector<LeaderAndIsrRequest::LeaderAndIsrTopicState> topics{{"t", TopicId{1, 1}, states}};
+  LeaderAndIsrRequest request;
+  request.controller_epoch = ControllerEpoch(5);
+  request.topic_states = topics;
+  request.term = request.term_count = 1;
+  CallUnderTest call(cluster_.loop, request, 7);
+  handle_leader_and_isr(*broker_->services, call.take());
+  cluster_.loop.run_ready();
+  EXPECT_FALSE(call.outcome().body);
+  cluster_.loop.advance(Duration::seconds(1));
+  ASSERT_TRUE(call.outcome().body) << "a slow disk does not block the controller";
+  const PartitionPtr partition = broker_->replicas->find("t", PartitionIndex(0));
+  ASSERT_TRUE(append_one(*partition, {testing::to_append(testing::batch_of({})), partition->leader_epoch()}).ok());
+  partition->on_tick();
+  EXPECT_EQ(partition->state().high_watermark, Offset(0));
+  broker_->restore_guard.writes.at(0)();
+  EXPECT_GT(partition->state().high_watermark, Offset(0));
+}
+
 TEST_F(ControlRequestsTest, OnlyAControllerThatAsksLearnsTheNewestEpoch) {
   ASSERT_EQ(lead(5, 50, 3).partition, ErrorCode::NONE);
   std::vector<UpdateMetadataRequest::UpdateMetadataBroker> brokers(1);

@@ -81,7 +81,7 @@ std::vector<ReplicaTable::RoleChange> changes_of(const LeaderAndIsrRequest& requ
       changes.back().topic_id = topic.topic_id;
       changes.back().topic_created = topic.topic_created;
       // The controller of an earlier release may have elected after an outage in any epoch.
-      if (topic.topic_created >= 0 && !request.records_outages) changes.back().role.outage_epoch = state.leader_epoch;
+      if (topic.topic_created >= 0 && request.term == 0) changes.back().role.outage_epoch = state.leader_epoch;
     }
   }
   for (ReplicaTable::RoleChange& change : changes) change.registration = request.broker_epoch;
@@ -187,7 +187,7 @@ void describe_log(const Parts& parts, const TopicPartition& name, PartitionError
 
 using Epochs = std::vector<LeaderAndIsrResponse::LeaderAndIsrEpoch>;
 
-// `answer` borrows `epochs`. The limit keeps the response small for a broker with 100,000 partitions.
+// The response points into `epochs`, which must outlive it. The limit keeps the response small for a broker with 100,000 partitions.
 void describe_epochs(const Parts& parts, const TopicPartition& name, Epochs& epochs, PartitionError& answer) {
   constexpr size_t kEpochsMax = 32;
   const PartitionLogPtr log = parts.directories.logs().find(name);
@@ -199,12 +199,41 @@ void describe_epochs(const Parts& parts, const TopicPartition& name, Epochs& epo
   answer.epochs = epochs;
 }
 
-void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence) {
-  const std::vector<ReplicaTable::RoleChange> changes = changes_of(request);
+// Stores the controller's stamp while the roles are applied. Returns a function that runs a task on the pool when the new leaders can commit, so that
+// clients do not hear of them earlier. A slow disk delays that task only briefly, because the controller's next requests wait behind it.
+Function<void(Task)> store_stamp(const Parts& parts, const TermStamp& stamp, std::vector<ReplicaTable::RoleChange>& changes) {
+  struct Wait {
+    std::atomic<bool> is_pending{true};
+    std::vector<TopicPartition> led;
+    Task then;  // Only the coordination loop uses it.
+  };
+  const auto wait = std::make_shared<Wait>();
+  for (ReplicaTable::RoleChange& change : changes) {
+    change.role.is_stamp_pending = {wait, &wait->is_pending};
+    if (change.role.leader == parts.identity.id) wait->led.push_back(change.partition);
+  }
+  const auto resume = [wait, &pool = parts.pool] {
+    if (wait->then) pool.run(std::exchange(wait->then, nullptr));
+  };
+  parts.coordination.post([parts, stamp, wait, resume] {
+    parts.control.guard().store(stamp, [&replicas = parts.replicas, wait, resume] {
+      wait->is_pending = false;
+      for (const TopicPartition& name : std::exchange(wait->led, {}))
+        if (const PartitionPtr partition = replicas.find(name.topic, name.partition)) partition->on_tick();
+      resume();
+    });
+  });
+  return [&loop = parts.coordination, wait, resume](Task then) {
+    loop.post([&loop, wait, resume, then = std::move(then)]() mutable {
+      wait->then = std::move(then);
+      wait->led.empty() ? resume() : void(loop.call_after(Duration::millis(100), resume));
+    });
+  };
+}
+
+void respond(const Parts& parts, CallPtr call, const std::vector<ReplicaTable::RoleChange>& changes, ErrorCode fence, const std::vector<ErrorCode>& errors) {
   LeaderAndIsrResponse response;
   response.error_code = fence;
-  const std::vector<ErrorCode> errors =
-      response.error_code == ErrorCode::NONE ? apply(parts, changes) : std::vector<ErrorCode>(changes.size(), response.error_code);
   std::vector<PartitionError> told(changes.size());
   std::vector<LeaderAndIsrResponse::LeaderAndIsrTopicError> topics;
   std::vector<Epochs> epochs;
@@ -227,17 +256,28 @@ void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, E
   reply(std::move(call), response);
 }
 
+void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence, Task done) {
+  std::vector<ReplicaTable::RoleChange> changes = changes_of(request);
+  Function<void(Task)> after_stamp = [](Task then) { then(); };
+  if (fence == ErrorCode::NONE && request.term != 0) after_stamp = store_stamp(parts, {request.term, request.term_count}, changes);
+  std::vector<ErrorCode> errors = fence == ErrorCode::NONE ? leader_and_isr::apply(parts, changes) : std::vector<ErrorCode>(changes.size(), fence);
+  after_stamp([parts, call = std::move(call), changes = std::move(changes), fence, errors = std::move(errors), done = std::move(done)]() mutable {
+    respond(parts, std::move(call), changes, fence, errors);
+    done();
+  });
+}
+
 void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIdentity& identity, ReplicaTable& replicas, GroupCoordinator& groups,
             Loop& coordination, ConfigStore& configs, TopicConfigs& topic_configs, TransactionCoordinator& transactions,
             ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories, const StoreAccessTracker& store) {
   const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, control.pool(), transactions, shares, control, directories, store};
-  const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
+  const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller, decoded.request.controller_id};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
+    if (error == ControlRequests::kMustRetry) return ControlRequests::ask_to_retry(*call, std::move(done));
     std::set<std::string> unknown;
     if (error == ErrorCode::NONE) unknown = topics_without_replica(parts, decoded.request);
     Task then = [parts, call = std::move(call), decoded = std::move(decoded), done = std::move(done), error]() mutable {
-      run(parts, std::move(call), decoded.request, error);
-      done();
+      run(parts, std::move(call), decoded.request, error, std::move(done));
     };
     if (unknown.empty()) return then();
     parts.coordination.post([parts, unknown = std::move(unknown), then = std::move(then)]() mutable {

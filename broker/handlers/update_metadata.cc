@@ -110,8 +110,9 @@ void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request,
 void handle(CallPtr call, Decoded<UpdateMetadataRequest> decoded, ReplicaTable& replicas, ViewHolder& view, GroupCoordinator& groups,
             ControllerRunner& controller, TransactionCoordinator& transactions, ShareCoordinator& shares, ControlRequests& control, Traffic& traffic) {
   const Parts parts{replicas, view, groups, controller, transactions, shares, control, traffic};
-  const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller};
+  const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller, decoded.request.controller_id};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
+    if (error == ControlRequests::kMustRetry) return ControlRequests::ask_to_retry(*call, std::move(done));
     run(parts, std::move(call), decoded.request, error);
     done();
   });

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 
 #include "broker/log/directory_upkeep.h"
 #include "broker/log/foreign_shutdown.h"
@@ -27,7 +28,8 @@ MetadataStamp combined_stamp(Disk& disk, std::deque<LogDirectory>& directories) 
     if (directory.offline() || stamp.count <= 0) continue;
     if (has_foreign_shutdown(disk, directory.path())) stamp.peers.clear();
     generation = std::min(generation, stamp.generation);
-    if (stamp.count > newest.count || (stamp.count == newest.count && stamp.peers.empty()))
+    if (std::tuple(stamp.count, stamp.peers.empty(), stamp.term) >
+        std::tuple(newest.count, newest.peers.empty(), newest.term))
       newest = std::move(stamp);
   }
   newest.generation = std::min(newest.generation, generation);

@@ -46,6 +46,8 @@ bool decode_record_line(std::string_view line, ReplicaRecords& records) {
     header.promoted_mirrors.push_back(in.uuid());
   } else if (kind == "stamp") {
     header.stamp = {in.int64(), in.int32(), ControllerEpoch(in.int32()), in.int64()};
+    header.stamp.owner = BrokerId(in.int32());
+    header.stamp.term = {in.int64(), in.int64()};
     while (!in.rest.empty()) header.stamp.peers.emplace(in.int32());
   } else if (kind == "start") {
     header.start_count = in.int32();
@@ -74,9 +76,10 @@ void add_promoted_mirrors(std::vector<Uuid>& promoted, const std::vector<Uuid>& 
 std::string encode_replica_records(const ReplicaRecords& records) {
   const DirectoryHeader& header = records.header;
   const MetadataStamp& stamp = header.stamp;
-  std::string text = fmt::format("version {}\nstart {}\nstamp {} {} {} {}", kReplicaRecordsVersion,
-                                 header.start_count, stamp.count, stamp.generation,
-                                 stamp.controller_epoch.value, stamp.producer_id_max);
+  std::string text =
+      fmt::format("version {}\nstart {}\nstamp {} {} {} {} {} {} {}", kReplicaRecordsVersion,
+                  header.start_count, stamp.count, stamp.generation, stamp.controller_epoch.value,
+                  stamp.producer_id_max, stamp.owner.value, stamp.term.term, stamp.term.count);
   for (const BrokerId peer : stamp.peers) text += fmt::format(" {}", peer.value);
   text += header.was_damaged ? "\ndamaged\n" : "\n";
   for (const Uuid& id : header.promoted_mirrors) text += "promoted " + id.str() + "\n";

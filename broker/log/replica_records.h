@@ -3,7 +3,8 @@
 //
 //   file     := "version 1\n" start stamp ["damaged\n"] promoted* replica* "crc " crc32c "\n"
 //   start    := "start " start_count "\n"
-//   stamp    := "stamp " count generation controller_epoch producer_id_max peer* "\n"
+//   stamp    := "stamp " count generation controller_epoch producer_id_max owner term term_count
+//               peer* "\n"
 //   promoted := "promoted " mirror_id "\n"
 //   replica  := "replica " topic partition topic_id integrity purged_end closed_end "\n"
 //

@@ -9,6 +9,7 @@
 #include "broker/log/log_directories.h"
 #include "broker/peers/controller_channel.h"
 #include "broker/recovery/pending_deletions.h"
+#include "broker/replica/restore_guard.h"
 #include "coord/registration/producer_id_block.h"
 #include "protocol/messages/allocate_producer_ids.h"
 
@@ -203,6 +204,13 @@ void CoordinatorSubsystem::drain(Task done) {
 }
 
 void CoordinatorSubsystem::allocate_producer_ids(BlockAllocated done) {
+  context_.services().get<RestoreGuard>().prepare_producer_ids(
+      [this, done = std::move(done)](const Status& status) mutable {
+        status ? request_producer_ids(std::move(done)) : done(status.error());
+      });
+}
+
+void CoordinatorSubsystem::request_producer_ids(BlockAllocated done) {
   const std::string& version = context_.config().inter_broker_protocol_version;
   if (!inter_broker_versions(version).controller_allocates_producer_ids) {
     auto convert = [done = std::move(done)](const Result<znodes::ProducerIdBlock>& block) mutable {

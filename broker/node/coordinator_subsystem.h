@@ -33,6 +33,7 @@ class CoordinatorSubsystem final : public Subsystem {
  private:
   using BlockAllocated = Function<void(Result<ProducerIdBlock>)>;
   void allocate_producer_ids(BlockAllocated done);
+  void request_producer_ids(BlockAllocated done);
 
   NodeContext& context_;
   GroupMetrics group_metrics_;

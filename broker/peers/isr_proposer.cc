@@ -34,8 +34,8 @@ ProposalOutcome outcome_of(ErrorCode error) {
 }  // namespace
 
 IsrProposer::IsrProposer(BrokerId self, std::atomic<int64_t>& broker_epoch, Loop& loop, ControllerChannel& channel, ZookeeperSession& session,
-                         int16_t version)
-    : self_(self), version_(version), broker_epoch_(broker_epoch), scope_(loop), channel_(channel), session_(session) {}
+                         RestoreGuard& guard, int16_t version)
+    : self_(self), version_(version), broker_epoch_(broker_epoch), scope_(loop), channel_(channel), session_(session), guard_(guard) {}
 
 void IsrProposer::propose(PartitionPtr partition, IsrProposal proposal) {
   scope_.post([this, partition = std::move(partition), proposal = std::move(proposal)]() mutable {
@@ -171,8 +171,18 @@ void IsrProposer::send(Items items) {
                                          if (error != ErrorCode::NONE)
                                            log_warn_every(Duration::seconds(10), "Failed to update the ISR of {} partitions: AlterPartition to the controller failed ({}{}). Retrying",
                                                           items.size(), name(error), answer ? "" : ": " + answer.error().message);
-                                         on_answer(std::move(items), error, answer ? &answer->message : nullptr);
+                                         store_stamp(std::move(items), std::move(answer));
                                        });
+}
+
+// The proposals stay pending meanwhile, so their partitions commit nothing with the new ISR.
+void IsrProposer::store_stamp(Items items, Result<Answer<AlterPartitionResponse>> answer) {
+  if (!answer) return on_answer(std::move(items), answer.code(), nullptr);
+  const TermStamp stamp{answer->message.term, answer->message.term_count};
+  if (stamp.term != 0 && stamp.term != guard_.term() && !guard_.may_obey(stamp.epoch())) return on_answer(std::move(items), ErrorCode::NOT_CONTROLLER, nullptr);
+  guard_.store(stamp, scope_.bind([this, items = std::move(items), answer = std::move(answer)]() mutable {
+    on_answer(std::move(items), answer->message.error_code, &answer->message);
+  }));
 }
 
 void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionResponse* response) {

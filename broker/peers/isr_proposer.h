@@ -10,7 +10,9 @@
 
 #include "broker/peers/controller_channel.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/restore_guard.h"
 #include "coord/session/zookeeper_session.h"
+#include "protocol/messages/alter_partition.h"
 #include "protocol/messages/inter_broker_versions.h"
 
 namespace quokka {
@@ -19,7 +21,7 @@ class IsrProposer final : public IsrProposals {
  public:
   // `broker_epoch`: of this broker's registration; -1 while it has none, then nothing is sent. `version`: of AlterPartition. All outlive this.
   IsrProposer(BrokerId self, std::atomic<int64_t>& broker_epoch, Loop& loop, ControllerChannel& channel, ZookeeperSession& session,
-              int16_t version = InterBrokerVersions().alter_partition);
+              RestoreGuard& guard, int16_t version = InterBrokerVersions().alter_partition);
 
   // Any thread. A proposal for a partition replaces the one that still waits, unless it was made under older epochs: threads may overtake each other.
   void propose(PartitionPtr partition, IsrProposal proposal) override;
@@ -40,7 +42,8 @@ class IsrProposer final : public IsrProposals {
   void flush();
   void flush_later();
   void send(Items items);
-  void on_answer(Items items, ErrorCode error, const struct AlterPartitionResponse* response);
+  void store_stamp(Items items, Result<Answer<AlterPartitionResponse>> answer);
+  void on_answer(Items items, ErrorCode error, const AlterPartitionResponse* response);
 
   static constexpr Duration kPause = Duration::millis(50);
 
@@ -50,6 +53,7 @@ class IsrProposer final : public IsrProposals {
   Scope scope_;
   ControllerChannel& channel_;
   ZookeeperSession& session_;
+  RestoreGuard& guard_;
   Items waiting_;
   bool in_flight_ = false;
   Scope::Timer pause_{scope_};

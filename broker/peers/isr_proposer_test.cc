@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/peers/testing/scripted_leader.h"
+#include "broker/replica/testing/fake_restore_guard.h"
 #include "broker/replica/testing/partition_for_test.h"
 #include "coord/session/testing/fake_zookeeper.h"
 #include "coord/znodes/paths.h"
@@ -75,7 +76,7 @@ class IsrProposerTest : public ::testing::Test {
     if (!zookeeper_.has(znodes::broker_path(kTwo))) zookeeper_.put(znodes::broker_path(kTwo), "{}");
     return BrokerEpoch(zookeeper_.stat(znodes::broker_path(kTwo)).czxid);
   }
-  void answer(ErrorCode error, int32_t leader_epoch = 5, int32_t partition_epoch = 6) {
+  void answer(ErrorCode error, int32_t leader_epoch = 5, int32_t partition_epoch = 6, TermStamp stamp = {}) {
     std::vector<Topic::PartitionData> partitions(1);
     partitions[0].partition_index = kPartition.partition;
     partitions[0].error_code = error;
@@ -89,6 +90,8 @@ class IsrProposerTest : public ::testing::Test {
     topics[0].partitions = partitions;
     AlterPartitionResponse response;
     response.topics = topics;
+    response.term = stamp.term;
+    response.term_count = stamp.count;
     controller_.answer(response);
   }
 
@@ -99,7 +102,8 @@ class IsrProposerTest : public ::testing::Test {
   ViewHolder view_;
   std::atomic<int64_t> broker_epoch_{41};
   ControllerChannel channel_{broker_.loop, controller_, view_, {"PLAINTEXT", "test"}};
-  IsrProposer proposer_{kOne, broker_epoch_, broker_.loop, channel_, session_};
+  FakeRestoreGuard guard_;
+  IsrProposer proposer_{kOne, broker_epoch_, broker_.loop, channel_, session_, guard_};
   Forwarded forwarded_;
   std::unique_ptr<ReplicaTable> table_;
 };
@@ -117,6 +121,21 @@ TEST_F(IsrProposerTest, AProposalNamesEpochsAndLivesOfAllMembers) {
   EXPECT_EQ(asked.new_isr_with_epochs[1].broker_epoch, registered());
   answer(ErrorCode::NONE);
   EXPECT_EQ(table_->find(kPartition.topic, kPartition.partition)->state().in_sync, 2u);
+}
+
+TEST_F(IsrProposerTest, ANewIsrCountsWhenTheStampOfATrustedControllerIsStored) {
+  const auto in_sync = [&] { return table_->find(kPartition.topic, kPartition.partition)->state().in_sync; };
+  let_two_join(5);
+  for (const bool is_trusted : {false, true}) {
+    guard_.obeys = is_trusted;
+    controller_.expect<AlterPartitionRequest>();
+    answer(ErrorCode::NONE, 5, 6, {7, 1});
+    broker_.loop.advance(Duration::millis(100));
+    EXPECT_EQ(in_sync(), 1u);
+    ASSERT_EQ(guard_.writes.size(), is_trusted ? 1u : 0u);
+  }
+  guard_.writes.front()();
+  EXPECT_EQ(in_sync(), 2u);
 }
 
 TEST_F(IsrProposerTest, H12AndH13AProposalOfUnknownFateIsSentAgainUnchanged) {

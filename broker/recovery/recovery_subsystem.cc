@@ -33,6 +33,7 @@ class PostingWaiter final : public FetchWaiter {
 
 RecoverySubsystem::RecoverySubsystem(NodeContext& context)
     : context_(context), hold_(context.services().get<LogDirectories>().deletion_hold()) {
+  context.services().provide(*this);
   context.metrics().gauge("kafka_server_KafkaServer", "UnconfirmedRestore", {},
                           [this] { return hold_.awaits_confirmation() ? 1.0 : 0.0; });
 }
@@ -46,7 +47,8 @@ RecoverySubsystem::~RecoverySubsystem() {
 void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone done) {
   stamp_ = on_disk;
   // The disk was cloned or reused, or another program has run on it since.
-  if (!stamp_.peers.contains(context_.self())) stamp_ = {.count = on_disk.count};
+  if (stamp_.owner != context_.self() || stamp_.peers.empty())
+    stamp_ = {.count = on_disk.count, .owner = context_.self()};
   session_ = &context_.services().get<ZookeeperSession>();
   auto check = scope_.bind([this, done = std::move(done)](const Status& status) mutable {
     if (!status) return done(status);
@@ -54,9 +56,29 @@ void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone do
     session_->add_listener(*this);
     begin_round();
   });
-  if (stamp_.peers.size() < 2) return check(Status());
+  must_skip_producer_ids_ = !stamp_.peers.empty();
+  prepare_producer_ids(std::move(check));
+}
+
+void RecoverySubsystem::prepare_producer_ids(Function<void(Status)> done) {
+  if (!must_skip_producer_ids_ || session_ == nullptr) return done({});
   skip_lost_producer_ids(*session_, stamp_.producer_id_max, context_.ports().random.next(),
-                         std::move(check));
+                         scope_.bind([this, done = std::move(done)](const Status& status) mutable {
+                           must_skip_producer_ids_ = !status;
+                           done(status);
+                         }));
+}
+
+// A late response of an earlier controller must not replace the stamp of its successor.
+void RecoverySubsystem::store(const TermStamp& stamp, Task done) {
+  if (session_ == nullptr || durable_term_.covers(stamp)) return done();
+  if (!stamp_.term.covers(stamp) && stamp.epoch() >= stamp_.term.epoch()) stamp_.term = stamp;
+  context_.services().get<LogDirectories>().store_stamp(
+      stamp_, scope_.bind([this, stored = stamp_.term,
+                           done = std::move(done)](const Status& status) mutable {
+        if (status) durable_term_ = stored;
+        done();
+      }));
 }
 
 void RecoverySubsystem::start() {
@@ -83,7 +105,10 @@ void RecoverySubsystem::on_change() {
 
 // The other listeners act only when their reads have completed, so the hold precedes them.
 void RecoverySubsystem::on_session(SessionEvent event) {
+  untrusted_until_ = ControllerEpoch(INT32_MAX);
+  ended_term_ = {};
   if (event != SessionEvent::established && event != SessionEvent::reconnected) return;
+  must_skip_producer_ids_ = true;
   if (!hold_.is_active()) hold_.set(DeletionHold::State::checking);
   must_compare_ = true;
   begin_round();
@@ -117,32 +142,39 @@ void RecoverySubsystem::begin_round() {
   has_changes_ = false;
   if (!std::exchange(must_compare_, false)) return raise_stamp();
   // A write passes through the ensemble's leader even if it fails, so a lagging server cannot look
-  // like a restored one to the reads that follow.
+  // like a restored one to the reads that follow. It may still lack a term stamp that arrives
+  // later.
   session_->create(std::string(znodes::kStamps), std::nullopt, CreateMode::persistent,
                    [](ZkOutcome, const std::string&) {});
-  session_->exists(std::string(znodes::kGeneration), Watch::yes,
-                   round_.bind([this](ZkOutcome, const ZnodeStat&) { read(false); }));
+  session_->exists(
+      std::string(znodes::kGeneration), Watch::yes,
+      round_.bind([this, term = stamp_.term](ZkOutcome, const ZnodeStat&) { read(term, false); }));
 }
 
-void RecoverySubsystem::read(bool has_recovered) {
-  read_znodes(*session_, {stamp_path(), std::string(znodes::kGeneration)},
-              round_.bind([this, has_recovered](const Result<StoredZnodes>& now) {
-                now ? compare(*now, has_recovered) : end_round(now.error());
+void RecoverySubsystem::read(const TermStamp& term, bool has_recovered) {
+  read_znodes(*session_,
+              {stamp_path(), std::string(znodes::kGeneration), znodes::term_stamp_path(term)},
+              round_.bind([this, term, has_recovered](const Result<StoredZnodes>& now) {
+                now ? compare(*now, term, has_recovered) : end_round(now.error());
               }));
 }
 
-void RecoverySubsystem::compare(const StoredZnodes& now, bool has_recovered) {
+void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
+                                bool has_recovered) {
+  const int64_t count = number_in<int64_t>(now[0].data.value_or("")).value_or(0);
+  const bool has_stamp = !stamp_.peers.empty();
+  const bool is_stamp_lost =
+      has_stamp &&
+      (count < stamp_.count || znodes::lacks_term_stamp(now[2].data.value_or(""), term));
+  if (has_recovered || !is_stamp_lost) untrusted_until_ = ended_term_;
   const Result<znodes::Generation> generation = znodes::parse_generation(now[1].data.value_or(""));
   if (!generation) return end_round(generation.error());
   generation_ = *generation;
-  const int64_t count = number_in<int64_t>(now[0].data.value_or("")).value_or(0);
-  const bool has_stamp = !stamp_.peers.empty();
   // No other broker knew of this one, or one of its disks was offline when it reported.
   const BrokerId self = context_.self();
   bool was_overlooked = generation_.reported.contains(self) ? has_stamp : !generation_.is_confirmed;
   if (generation_.awaits(self)) was_overlooked = generation_.ahead.contains(self);
   was_overlooked = was_overlooked && started_ && generation_.number > stamp_.generation;
-  const bool is_stamp_lost = has_stamp && count < stamp_.count;
   const bool is_ahead = !has_recovered && (was_overlooked || is_stamp_lost);
   const bool is_held = is_ahead || !generation_.is_confirmed;
   if (is_held && !hold_.awaits_confirmation())
@@ -181,7 +213,12 @@ void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
     };
     recovery_ =
         std::make_unique<MetadataRecovery>(*session_, *std::move(logs), std::move(settings));
-    recovery_->run([this](const Status& status) { status ? read(true) : end_round(status); });
+    recovery_->run([this](const Status& status) {
+      if (!status) return end_round(status);
+      ended_term_ = recovery_->ended_term();
+      stamp_.term = durable_term_ = {};
+      read({}, true);
+    });
   };
   round_.on_pool(
       context_.pool(),
@@ -202,12 +239,13 @@ void RecoverySubsystem::raise_stamp() {
   if (view->partition_count() > 0 && generation_.is_confirmed) stamp_.peers = {context_.self()};
   for (const auto& [id, replicas] : view->replica_counts()) stamp_.peers.insert(id);
   for (const BrokerView& broker : view->brokers()) stamp_.peers.insert(broker.id);
-  auto store = [this](const MultiResult& result) {
+  auto written = [this, term = stamp_.term](const MultiResult& result) {
     if (result.outcome != ZkOutcome::ok)
       return end_round(zookeeper_error("write", stamp_path(), result.outcome));
     stamp_znode_.stat.version = stamp_znode_.exists ? stamp_znode_.stat.version + 1 : 0;
     stamp_znode_.exists = true;
     ++stamp_.count;
+    if (stamp_.term == term) stamp_.term = {};
     stamp_.peers.insert(context_.self());
     stamp_.generation = std::max(stamp_.generation, generation_.number);
     context_.services().get<LogDirectories>().store_stamp(
@@ -221,7 +259,7 @@ void RecoverySubsystem::raise_stamp() {
   // The first stamp after a recovery must not hide a second restore of the same backup.
   if (generation_.number > 0)
     ops.push_back(ZkOp::check(std::string(znodes::kGeneration), kAnyVersion));
-  session_->multi(std::move(ops), round_.bind(std::move(store)));
+  session_->multi(std::move(ops), round_.bind(std::move(written)));
 }
 
 void RecoverySubsystem::end_round(const Status& status) {

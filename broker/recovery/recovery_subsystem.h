@@ -4,6 +4,7 @@
 #include <atomic>
 #include <memory>
 
+#include "broker/replica/restore_guard.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/recovery/metadata_recovery.h"
 
@@ -16,7 +17,7 @@ class FetchWaiter;
 // ZooKeeper at the start and after each reconnection. If ZooKeeper is behind, or the cluster awaits
 // this broker, it runs a MetadataRecovery. It also sets the DeletionHold. The node owns it and
 // calls it on the coordination loop.
-class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
+class RecoverySubsystem final : public Subsystem, public RestoreGuard, private ZookeeperListener {
  public:
   explicit RecoverySubsystem(NodeContext& context);
   ~RecoverySubsystem() override;
@@ -33,6 +34,13 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   void stop(Task done) override;
 
  private:
+  bool may_obey(ControllerEpoch controller) const override {
+    return controller > untrusted_until_.load();
+  }
+  int64_t term() const override { return durable_term_.term; }
+  void store(const TermStamp& stamp, Task done) override;
+  void prepare_producer_ids(Function<void(Status)> done) override;
+
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
   void watch_control_requests();
@@ -41,8 +49,8 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
 
   // The steps of one round. A session event abandons the round, and begins a new one.
   void begin_round();
-  void compare(const StoredZnodes& now, bool has_recovered);
-  void read(bool has_recovered);
+  void compare(const StoredZnodes& now, const TermStamp& term, bool has_recovered);
+  void read(const TermStamp& term, bool has_recovered);
   void recover(bool is_ahead, int64_t common_zxid);
   void raise_stamp();
   void end_round(const Status& status);
@@ -54,6 +62,10 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   DeletionHold& hold_;
   ZookeeperSession* session_ = nullptr;
   MetadataStamp stamp_;
+  TermStamp durable_term_;
+  ControllerEpoch ended_term_;  // by a recovery on the current connection
+  std::atomic<ControllerEpoch> untrusted_until_{ControllerEpoch(INT32_MAX)};
+  bool must_skip_producer_ids_ = false;
   StoredZnode stamp_znode_;
   znodes::Generation generation_;
   Status last_round_;

@@ -19,7 +19,8 @@ Leader::Leader(const Start& start, Settings settings, MonoTime now)
       epoch_start_(start.log_end),
       log_end_(start.log_end),
       synced_end_(start.synced_end),
-      high_watermark_(start.high_watermark) {
+      high_watermark_(start.high_watermark),
+      awaits_stamp_(start.awaits_stamp) {
   QUOKKA_CHECK_LE(high_watermark_, log_end_);
   for (BrokerId id : replicas_) {
     if (id == self_) continue;
@@ -77,6 +78,7 @@ bool Leader::may_have_died(const Follower& follower, MonoTime now) const {
 // The smallest end among all whom a later leader may be chosen from, and those about to join, so that a joiner is never behind what is committed.
 std::optional<Offset> Leader::advance_high_watermark(MonoTime now) {
   if (guard_on("H18 a") && !has_enough_replicas()) return std::nullopt;
+  if (awaits_stamp_) return std::nullopt;
   if (guard_on("E2") && committed_.has_eligible) return std::nullopt;
   Offset smallest = settings_.durable && guard_on("durable leader") ? std::min(synced_end_, log_end_) : log_end_;
   for (const auto& [id, follower] : followers_) {

@@ -69,6 +69,7 @@ class Leader {
     Offset log_end;                  // also the start offset of this leader epoch
     Offset high_watermark;
     Offset synced_end{0};            // everything below is on the device
+    bool awaits_stamp = false;       // Nothing is committed before on_stamp_stored().
   };
   struct Effects {
     std::optional<IsrProposal> propose;    // ask the controller, then answer through on_isr_written
@@ -103,6 +104,8 @@ class Leader {
                          MonoTime now);
   // Every replica_lag_max / 2: replicas that lag leave the in-sync set.
   Effects on_tick(MonoTime now);
+  // The TermStamp of the role is on disk. The next event advances the high watermark.
+  void on_stamp_stored() { awaits_stamp_ = false; }
   Effects on_settings(Settings settings, MonoTime now);
   // The brokers that are registered, ascending. A replica on another one neither joins nor holds the high watermark back (KAFKA-15021).
   Effects on_live_brokers(const std::vector<BrokerId>& live, MonoTime now);
@@ -191,6 +194,7 @@ class Leader {
   Offset log_end_;
   Offset synced_end_;
   Offset high_watermark_;
+  bool awaits_stamp_;
 };
 
 }  // namespace quokka

@@ -114,8 +114,10 @@ void PartitionMonitor::start_leading(const PartitionRole& role, Afterwards& afte
                             role.replicas,
                             log.log_end(),
                             log.high_watermark(),
-                            log.local().recovery_point()};
-  Leadership next{Leader(start, without_adding(leader_settings(*log.config()), role.replicas.size(), role.adding.size()), now), role.reassigning};
+                            log.local().recovery_point(),
+                            role.is_stamp_pending && *role.is_stamp_pending};
+  Leadership next{Leader(start, without_adding(leader_settings(*log.config()), role.replicas.size(), role.adding.size()), now), role.reassigning,
+                  role.is_stamp_pending};
   // After a restore of ZooKeeper, which counts as an outage, broker epochs may be lower than before.
   if (leading() && role.outage_epoch <= leading()->committed().leader_epoch) next.core.remember_brokers(*leading());
   // In a skipped epoch, the followers may have copied from another leader.
@@ -627,6 +629,7 @@ void PartitionMonitor::on_tick() {
     StateLock lock(*log_->mutex);
     if (!leading()) return;
     const MonoTime now = surroundings_.clock.now();
+    if (const auto& is_pending = leadership()->is_stamp_pending; is_pending && !*is_pending) leading()->on_stamp_stored();
     collect(leading()->on_tick(now), after);
     parked_.release_timed_out(now, after.released);
     update_purge_limit();

@@ -2,6 +2,7 @@
 // implements it, so that a change of the implementation does not rebuild the users.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -42,6 +43,8 @@ struct PartitionRole {
   LeaderEpoch outage_epoch{};  // of the latest election after an outage of the whole ISR; -1 if there was none
   bool asks_for_committed_end = false;  // see CommittedPartitionState
   bool is_restored = false;             // see Eligibility
+  // A leader commits nothing while the TermStamp of the request is being stored. Whoever clears the flag must call on_tick(). It may be null.
+  std::shared_ptr<const std::atomic<bool>> is_stamp_pending{};
 };
 
 // Who asks, as far as reading is concerned.

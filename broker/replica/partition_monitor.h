@@ -35,6 +35,7 @@ class PartitionMonitor final : public Partition,
   struct Leadership {
     Leader core;
     bool reassigning;
+    std::shared_ptr<const std::atomic<bool>> is_stamp_pending;
     LaggingFollowers lagging{};
   };
 

@@ -76,7 +76,8 @@ struct Broker : testing::ReplicasOnMemory {
 TEST(RecordedFacts, TheHighestStampSurvivesAndOneDirectoryIsEnough) {
   Broker broker({}, {"/a", "/b"});
   ASSERT_TRUE(broker.directories->bind_identity("cluster", kOne));
-  const MetadataStamp stamp{7, 2, ControllerEpoch(3), 999, {kOne, kTwo}};
+  const MetadataStamp stamp{
+      7, 2, ControllerEpoch(3), 999, {kOne, kTwo}, kOne, {int64_t{3} << 32, 5}};
   EXPECT_EQ(broker.store({5, 2}), std::vector{true});
   broker.directories->directories()[0]->activity().condition = DiskCondition::hanging;
   broker.directories->stop();

@@ -39,6 +39,7 @@ class Refusals;
 class ReplicaTable;
 class ReplicationThrottle;
 class ReplicationThrottles;
+class RestoreGuard;
 class RuleStore;
 class ScratchPool;
 class ShareCoordinator;
@@ -110,7 +111,7 @@ class ServiceTable : private ServiceSlot<Listed>... {
 // The Loop is the coordination loop: ZookeeperSession and ConfigStore are called on it.
 class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfigs, ViewHolder,
                                      // storage
-                                     LogDirectories,
+                                     LogDirectories, RestoreGuard,
                                      // coordination and configs
                                      ZookeeperSession, const BrokerIdentity, const FinalizedFeatures,
                                      const ConsumerProtocol, const Kafka4Features, ConfigStore, const GroupConfigs,

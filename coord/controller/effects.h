@@ -16,6 +16,7 @@
 #include "coord/znodes/removed_replica.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/metadata_stamp.h"
 #include "protocol/base/time.h"
 #include "protocol/base/uuid.h"
 
@@ -129,6 +130,7 @@ struct AlterIsrAnswer {
   };
   ErrorCode error = ErrorCode::NONE;  // the top-level error; if set, there are no partitions
   std::vector<Partition> partitions;
+  TermStamp stamp{};  // The runner adds it.
 };
 
 // The result for one partition. `message` has details if the error code alone does not explain the

@@ -106,6 +106,8 @@ void MetadataRecovery::edit_generation(Function<void(znodes::Generation&)> chang
     // A broker that has reported but is still ahead would begin another generation.
     if (settings_.stamp && generation_.reported.contains(logs_.broker))
       ops.push_back(now[3].put(std::to_string(settings_.stamp->count)));
+    if (const auto epoch = znodes::parse_controller_epoch(now[1].data.value_or("")))
+      ended_term_ = *epoch;
     add_end_of_term(now[1], now[2], settings_.stamp.value_or(MetadataStamp()).controller_epoch,
                     ops);
     return ops;

@@ -67,6 +67,8 @@ class MetadataRecovery {
 
   // Call it once. INCONSISTENT_CLUSTER_ID and INCONSISTENT_TOPIC_ID need an operator.
   void run(Function<void(Status)> done);
+  // Returns the epoch of the last controller that may not know of this broker's logs.
+  ControllerEpoch ended_term() const { return ended_term_; }
 
  private:
   using Ops = Result<std::vector<ZkOp>>;
@@ -95,6 +97,7 @@ class MetadataRecovery {
   const Settings settings_;
   Function<void(Status)> done_;
   znodes::Generation generation_;
+  ControllerEpoch ended_term_{0};
   std::vector<std::string> conflicts_;
   Scope scope_;
 };

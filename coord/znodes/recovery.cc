@@ -42,6 +42,24 @@ Result<Generation> parse_generation(std::string_view text) {
   return generation;
 }
 
+std::string term_stamp_path(const TermStamp& stamp) {
+  return "/cluster/quokka_terms/" + std::to_string(stamp.epoch().value % 1024);
+}
+
+std::string encode(const TermStamp& stamp) {
+  JsonWriter json;
+  json.open().field("version", 1).field("term", stamp.term);
+  return json.field("count", stamp.count).close().take();
+}
+
+bool lacks_term_stamp(std::string_view stored, const TermStamp& known) {
+  if (known.count == 0) return false;
+  JsonReader reader("a term stamp", stored);
+  const TermStamp found{reader.integer(reader.root(), "term", 0, INT64_MAX),
+                        reader.integer(reader.root(), "count", 0, INT64_MAX)};
+  return !reader.ok() || (found.epoch() <= known.epoch() && !found.covers(known));
+}
+
 std::string encode(const ControllerRun& run) {
   JsonWriter json;
   json.open().field("version", 1).field("first_epoch", run.first.value);

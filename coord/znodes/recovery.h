@@ -5,6 +5,7 @@
 //                                 "reported":[<broker id>,...],"applied":<0|1>,"confirmed":<0|1>,
 //                                 "ahead":[<broker id>,...]}
 //   /cluster/quokka_stamps/<id>  <count>
+//   /cluster/quokka_terms/<slot> {"version":1,"term":<term>,"count":<count>}
 //   /cluster/quokka_controllers  {"version":1,"first_epoch":<epoch>,"last_epoch":<epoch>}
 #pragma once
 
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "protocol/base/ids.h"
+#include "protocol/base/metadata_stamp.h"
 #include "protocol/base/result.h"
 
 namespace quokka::znodes {
@@ -39,6 +41,12 @@ struct Generation {
 std::string encode(const Generation& generation);
 // An empty text yields the default value.
 Result<Generation> parse_generation(std::string_view text);
+
+// Terms reuse their znodes after 1,024 elections.
+std::string term_stamp_path(const TermStamp& stamp);
+std::string encode(const TermStamp& stamp);
+// Returns true if the text of that znode proves that ZooKeeper has lost the write of `known`.
+bool lacks_term_stamp(std::string_view stored, const TermStamp& known);
 
 // The latest controller epochs that were all won by releases which write this znode. The winner
 // writes it in the transaction of its election.

@@ -92,6 +92,8 @@ struct AlterPartitionResponse {
   int32_t throttle_time_ms = 0;
   ErrorCode error_code = ErrorCode::NONE;
   Array<TopicData> topics;
+  int64_t term = 0;  // see TermStamp
+  int64_t term_count = 0;
 };
 
 inline void fields(Codec& c, AlterPartitionResponse::TopicData::PartitionData& m) {
@@ -113,6 +115,8 @@ inline void fields(Codec& c, AlterPartitionResponse& m) {
   c.field(m.throttle_time_ms, "throttle_time_ms");
   c.field(m.error_code, "error_code");
   c.field(m.topics, "topics");
+  c.tag(m.term, 30, "term", always());
+  c.tag(m.term_count, 31, "term_count", always());
 }
 
 }  // namespace quokka

@@ -57,7 +57,8 @@ struct LeaderAndIsrRequest {
   Array<LeaderAndIsrPartitionState> ungrouped_partition_states;
   Array<LeaderAndIsrTopicState> topic_states;
   Array<LeaderAndIsrLiveLeader> live_leaders;
-  bool records_outages = false;
+  int64_t term = 0;  // see TermStamp
+  int64_t term_count = 0;
 };
 
 inline void fields(Codec& c, LeaderAndIsrRequest::LeaderAndIsrPartitionState& m) {
@@ -98,7 +99,8 @@ inline void fields(Codec& c, LeaderAndIsrRequest& m) {
   c.field(m.ungrouped_partition_states, "ungrouped_partition_states", until(1));
   c.field(m.topic_states, "topic_states", since(2));
   c.field(m.live_leaders, "live_leaders");
-  c.tag(m.records_outages, 31, "records_outages", since(4));
+  c.tag(m.term, 30, "term", since(4));
+  c.tag(m.term_count, 31, "term_count", since(4));
 }
 
 struct LeaderAndIsrResponse {

@@ -27,6 +27,7 @@
 #include "broker/quota/client_quotas.h"
 #include "broker/quota/replication_throttle.h"
 #include "broker/replica/replica_table.h"
+#include "broker/replica/testing/fake_restore_guard.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/request/testing/call_for_test.h"
 #include "broker/replica/partition_rates.h"
@@ -150,7 +151,7 @@ struct BrokerForTest {
     verifier = std::make_unique<TransactionVerifier>(TransactionVerifier::Settings{n.id_, true, {}},
                                                      TransactionVerifier::Ports{loop, streams, n.view, *transactions});
     configs = std::make_unique<ConfigStore>(*n.session, loop);
-    control_requests = std::make_unique<ControlRequests>(ControlRequests::Ports{control, pool, loop, *n.session, broker_epoch});
+    control_requests = std::make_unique<ControlRequests>(ControlRequests::Ports{control, pool, loop, *n.session, broker_epoch, restore_guard});
     topic_creator = std::make_unique<TopicCreator>(TopicCreator::Ports{loop, *n.session, configuration, n.view, random, balancer, kafka4_offered});
     authorizer = std::make_unique<Authorizer>(authorizer_settings(configuration.get()->config));
     rules = std::make_unique<RuleStore>(*n.session, loop, pool, *authorizer);
@@ -218,6 +219,7 @@ struct BrokerForTest {
   Random& random;
   NoProposals proposals;
   NoFetchers fetchers;
+  FakeRestoreGuard restore_guard;
   Configuration configuration{ConfigSnapshot()};
   TopicConfigs topic_configs{ConfigSources()};
   GroupConfigs group_configs;

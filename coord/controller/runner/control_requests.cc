@@ -107,12 +107,12 @@ std::vector<AddressedRequest> requests(const MetadataSend& send, int16_t version
   return made;
 }
 
-AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, ControllerEpoch epoch, const Picture& picture, const std::string& listener,
+AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, const TermStamp& term, const Picture& picture, const std::string& listener,
                          int16_t version) {
   using Message = LeaderAndIsrRequest;
   Message message;
   message.controller_id = controller;
-  message.controller_epoch = epoch;
+  message.controller_epoch = term.epoch();
   message.broker_epoch = send.to_epoch;
 
   std::vector<std::vector<Message::LeaderAndIsrPartitionState>> partitions(send.topics.size());
@@ -151,7 +151,8 @@ AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, Cont
     if (const LiveBroker* broker = picture.broker(id))
       if (const Endpoint* endpoint = broker->view.endpoint(listener)) leaders.push_back({id, endpoint->host, endpoint->port});
   message.live_leaders = leaders;
-  message.records_outages = true;
+  message.term = term.term;
+  message.term_count = term.count;
   return {send.to, send.to_epoch, ControlRequest{kLeaderAndIsrKey, version, encoded(message, version), nullptr}};
 }
 
@@ -196,14 +197,14 @@ ReplicaLog reported_log(const LeaderAndIsrResponse::LeaderAndIsrPartitionError& 
 
 }  // namespace
 
-std::vector<AddressedRequest> control_requests(const Send& send, BrokerId controller, ControllerEpoch epoch, const Picture& picture,
+std::vector<AddressedRequest> control_requests(const Send& send, BrokerId controller, const TermStamp& term, const Picture& picture,
                                                const std::string& inter_broker_listener, const InterBrokerVersions& versions) {
   if (const auto* metadata = std::get_if<MetadataSend>(&send)) return requests(*metadata, versions.update_metadata);
   std::vector<AddressedRequest> made;
   if (const auto* leader_and_isr = std::get_if<LeaderAndIsrSend>(&send))
-    made.push_back(request(*leader_and_isr, controller, epoch, picture, inter_broker_listener, versions.leader_and_isr));
+    made.push_back(request(*leader_and_isr, controller, term, picture, inter_broker_listener, versions.leader_and_isr));
   else
-    made.push_back(request(std::get<StopReplicaSend>(send), controller, epoch, picture, versions));
+    made.push_back(request(std::get<StopReplicaSend>(send), controller, term.epoch(), picture, versions));
   return made;
 }
 

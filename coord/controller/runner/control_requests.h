@@ -22,7 +22,7 @@ struct AddressedRequest {
 
 // One request for each receiver; the receivers of a MetadataSend share all but some bytes. Leaders' addresses, for LeaderAndIsr, are those of
 // `inter_broker_listener` in `picture`.
-std::vector<AddressedRequest> control_requests(const Send& send, BrokerId controller, ControllerEpoch epoch, const Picture& picture,
+std::vector<AddressedRequest> control_requests(const Send& send, BrokerId controller, const TermStamp& term, const Picture& picture,
                                                const std::string& inter_broker_listener, const InterBrokerVersions& versions);
 
 struct ControlAnswer {

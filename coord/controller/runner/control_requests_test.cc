@@ -12,8 +12,8 @@ int32_t epoch_in_stop_replica(bool remove, const InterBrokerVersions& versions,
                               const Picture& picture = {}) {
   const StopReplicaSend send{
       BrokerId(2), BrokerEpoch(1), {{{"t", PartitionIndex(0)}, LeaderEpoch(5), remove}}};
-  const std::vector<AddressedRequest> made =
-      control_requests(send, BrokerId(1), ControllerEpoch(1), picture, "PLAINTEXT", versions);
+  const std::vector<AddressedRequest> made = control_requests(
+      send, BrokerId(1), TermStamp::begin(ControllerEpoch(1), 0), picture, "PLAINTEXT", versions);
   const std::string& body = made.at(0).request.head;
   Arena arena = Arena::for_frame(body.size());
   const auto request = decode<StopReplicaRequest>(bytes_of(body), versions.stop_replica, arena);

@@ -182,6 +182,10 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void record_brokers_and_write(const Effects& effects);
   static void add_unrecorded_restarts(ControllerElected& elected, const ZnodeData& record);
 
+  // ---- The stamp of this term (term_stamps.cc)
+  bool needs_term_stamp(const Effects& effects) const;
+  void raise_term_stamp(Task then);
+
   // ---- Requests (shell_requests.cc)
   template <class Answer, class Told>
   void ask(ControllerEvent event, std::optional<Answer> Effects::*where, Function<void(Told)> answered, Told refusal);
@@ -217,6 +221,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   bool electing_ = false;
   ControllerEpoch epoch_;
   int32_t epoch_version_ = -1;
+  TermStamp term_stamp_;      // as written last
   ZnodeData controller_run_;  // as read before the latest attempt to win; nullopt if the znode is missing
   std::optional<int32_t> generation_to_apply_;  // until the first event of the term is over
   bool must_check_successor_ = false;  // from an election until another controller is known to have another epoch

@@ -239,6 +239,7 @@ void ControllerRunner::Shell::elected(ControllerEpoch epoch, int32_t epoch_versi
   electing_ = false;
   epoch_ = epoch;
   epoch_version_ = epoch_version;
+  term_stamp_ = TermStamp::begin(epoch, ports_.random.next());
   must_check_successor_ = true;
   marks_ = Marks();
   published_->active.store(true, std::memory_order_release);

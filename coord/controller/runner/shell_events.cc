@@ -273,10 +273,11 @@ void ControllerRunner::Shell::end_preparation() {
 void ControllerRunner::Shell::write(const Effects& effects) {
   if (!effects.state_writes.empty() && !has_recorded_brokers()) return record_brokers_and_write(effects);
   log_effects(effects);
-  auto written = [removals = effects.topic_removals](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
+  auto written = [removals = effects.topic_removals, stamps = needs_term_stamp(effects)](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
     if (!self.on_writes_end(how)) return;
     for (const TopicRemoval& removal : removals) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
-    self.perform(self.decide(WritesFinished{std::move(outcomes)}));
+    Task finish = [&self, outcomes = std::move(outcomes)]() mutable { self.perform(self.decide(WritesFinished{std::move(outcomes)})); };
+    stamps ? self.raise_term_stamp(std::move(finish)) : finish();
   };
   FencedWrites::perform(ports_.session, epoch_version_, effects, in_term(std::move(written)));
 }
@@ -419,7 +420,7 @@ void ControllerRunner::Shell::send(const Send& what) {
 }
 
 void ControllerRunner::Shell::send_requests(const Send& what, MetadataDeltas::Expected expected) {
-  for (AddressedRequest& each : control_requests(what, config_.controller.id, epoch_, core_->picture(), config_.inter_broker_listener, config_.versions)) {
+  for (AddressedRequest& each : control_requests(what, config_.controller.id, term_stamp_, core_->picture(), config_.inter_broker_listener, config_.versions)) {
     const int16_t api_key = each.request.api_key;
     propagation_.on_request(each.to);
     ports_.peers.send(each.to, std::move(each.request), in_term([to = each.to, epoch = each.to_epoch, api_key, expected](Shell& self, Bytes body) {

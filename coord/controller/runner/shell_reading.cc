@@ -63,19 +63,20 @@ void ControllerRunner::Shell::read_everything() {
                     }));
   reader_->children(std::string(znodes::kDeleteTopics),
                     in_term([reading](Shell&, std::vector<std::string> names) { reading->elected.deletions.insert(names.begin(), names.end()); }));
-  // These reads run side by side, because two of them take more than one round trip.
-  auto read_on = [reading, pending = std::make_shared<int>(4)](Shell& self) {
+  // These reads run side by side, because some of them take more than one round trip.
+  auto read_on = [reading, pending = std::make_shared<int>(5)](Shell& self) {
     if (--*pending == 0) self.read_topics_and_states(reading);
   };
+  // The first stamp covers the states that earlier controllers have written, but not sent.
+  raise_term_stamp(in_term(read_on));
   reader_->data(std::string(znodes::kKnownBrokers), in_term([reading, read_on](Shell& self, ZnodeData data) {
                   reading->known_brokers = std::move(data);
                   read_on(self);
                 }));
   reader_->data(std::string(znodes::kGeneration), in_term([reading, read_on](Shell& self, const ZnodeData& data) {
-                  if (const auto generation = znodes::parse_generation(data.value_or("")))
-                    reading->elected.generation = *generation;
-                  else
-                    log_error("The controller assumes that ZooKeeper was not restored: {}", generation.error().message);
+                  const auto generation = znodes::parse_generation(data.value_or(""));
+                  if (!generation) log_error("The controller assumes an unconfirmed restore of ZooKeeper: {}", generation.error().message);
+                  reading->elected.generation = generation ? *generation : znodes::Generation{.members = {}, .reported = {}, .is_confirmed = false};
                   read_on(self);
                 }));
   reader_->removal_records(in_term([reading, read_on](Shell& self, RecordedRemovals removals) {

@@ -57,7 +57,10 @@ Function<void(Result<T>)> ControllerRunner::Shell::after_propagation(Duration ti
 }
 
 void ControllerRunner::Shell::alter_partition(AlterIsrRequest request, Function<void(AlterIsrAnswer)> answered) {
-  alter_partitions_.add(std::move(request), std::move(answered));
+  alter_partitions_.add(std::move(request), [this, answered = std::move(answered)](AlterIsrAnswer response) mutable {
+    response.stamp = term_stamp_;
+    answered(std::move(response));
+  });
   post(
       [this] {
         if (alter_partitions_.empty()) return event_over();  // an earlier event has merged the request

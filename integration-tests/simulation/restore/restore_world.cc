@@ -4,10 +4,12 @@
 
 #include "broker/log/log_names.h"
 #include "broker/recovery/stored_logs.h"
+#include "broker/replica/partition.h"
 #include "coord/recovery/generation.h"
 #include "coord/znodes/broker.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
+#include "integration-tests/simulation/link/linked_cluster.h"
 #include "integration-tests/simulation/restore/restore_clients.h"
 #include "protocol/base/invariants.h"
 
@@ -26,7 +28,8 @@ class RestoreWorld {
  public:
   explicit RestoreWorld(const RestoreRunSettings& settings)
       : restores_(settings.seed % 5 != 0),
-        has_stale_start_(settings.seed % 10 == 3),
+        fails_in_failover_(settings.seed % 10 == 7),
+        has_stale_start_(settings.seed % 10 == 3 || fails_in_failover_),
         cluster_(settings.seed, settings.trace) {}
 
   RestoreRunReport run();
@@ -36,6 +39,7 @@ class RestoreWorld {
 
   void begin();
   void let_stale_broker_lead();
+  void cut_zookeeper_after_failover();
   void operate(bool takes_backup);
   void change_topic(const std::string& topic);
   void disturb_broker();
@@ -56,7 +60,7 @@ class RestoreWorld {
   Status await_command(const std::function<void(Function<void(Status)>)>& command);
 
   const InvariantChecks invariants_;
-  const bool restores_, has_stale_start_;
+  const bool restores_, fails_in_failover_, has_stale_start_;
   RestoredCluster cluster_;
   Draw& draw_ = cluster_.agenda.draw;
   RestoreChecker checker_{cluster_};
@@ -131,15 +135,30 @@ void RestoreWorld::let_stale_broker_lead() {
   cluster_.note("a backup is taken");
   backup_ = cluster_.zookeeper.backup();
   stale.stop();
+  if (fails_in_failover_) cut_zookeeper_after_failover();
   cluster_.run_for(Duration::seconds(1));
   stale.kill();
   kept_down_ = &stale;
-  operate(false);
+  if (!fails_in_failover_) operate(false);
   fail_zookeeper();
   kept_down_ = nullptr;
   cluster_.run_for(draw_.span({}, Duration::seconds(4)));
   start(stale);
   cluster_.run_for(draw_.span(Duration::seconds(5), Duration::seconds(15)));
+}
+
+// The leaders commit records with a smaller ISR, but have had no time to raise their own stamps.
+void RestoreWorld::cut_zookeeper_after_failover() {
+  const auto has_smaller_isr = [this, partitions = cluster_.partitions()] {
+    for (const auto& broker : cluster_.brokers)
+      for (const TopicPartition& tp : partitions)
+        if (const PartitionPtr replica = replica_on(*broker, tp))
+          if (!replica->state().absent.empty()) return true;
+    return false;
+  };
+  cluster_.run_until(Duration::millis(300), has_smaller_isr, Duration::micros(50));
+  cluster_.note("ZooKeeper is cut off");
+  for (const auto& each : cluster_.brokers) each->disconnect_session(FakeSession::UnderWay::lost);
 }
 
 void RestoreWorld::operate(bool takes_backup) {

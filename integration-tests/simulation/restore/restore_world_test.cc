@@ -25,6 +25,12 @@ TEST_F(RestoreSimulationTest, NoAcknowledgedRecordLeavesItsTopic) {
   EXPECT_GE(sum.noticed, 3U) << sum.str();
 }
 
+// In these seeds, ZooKeeper fails directly after a failover, and the stale broker starts first.
+TEST_F(RestoreSimulationTest, ABackupThatLacksOnlyTheLastFailoverIsNoticed) {
+  for (uint64_t seed = 7; seed < 100; seed += 10)
+    EXPECT_EQ(run_restore_seed({.seed = seed}).violation.value_or(""), "") << "seed " << seed;
+}
+
 TEST_F(RestoreSimulationTest, TheSameSeedGivesTheSameRun) {
   EXPECT_EQ(run_restore_seed({.seed = 1}).fingerprint, run_restore_seed({.seed = 1}).fingerprint);
 }
