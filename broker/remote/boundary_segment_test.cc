@@ -218,7 +218,10 @@ TEST_F(BoundaryTest, ARecallThatCannotFinishDownloadsNothing) {
   a.settle();
   a.configure(&LogConfig::quokka_remote_recall, true);
   const std::string directory = a.tiered().status().log_directory;
-  const int64_t kept = a.on.disk.space(directory)->total_bytes / 100 * kRecallFreePercentMin;
+  DirectorySpace& space = a.on.partition()->log()->health()->space();
+  space.measure(a.on.disk);
+  const int64_t kept =
+      recall_room_bytes(space.status().disk.total_bytes, space.status().reserve_bytes);
   a.on.disk.set_free_bytes(directory, kept + 900'000);
   EXPECT_THAT(a.work().error().message, ::testing::StartsWith(std::string(kRecallDoesNotFit)));
   EXPECT_EQ(a.facts().local_start, Offset(10));

@@ -28,7 +28,9 @@ std::string RecallGuard::obstacle(const PartitionTiering& replica) const {
     if (directory->path() != replica.log_directory) continue;
     const SpaceStatus space = directory->space().status();
     if (space.level != SpaceLevel::ample ||
-        is_too_full_for_recall(space.disk.free_bytes, space.disk.total_bytes))
+        (space.disk.total_bytes > 0 &&
+         space.disk.free_bytes <
+             recall_room_bytes(space.disk.total_bytes, space.reserve_bytes) / 2))
       return directory->path() + " is running out of space";
   }
   return {};

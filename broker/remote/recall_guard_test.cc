@@ -27,14 +27,13 @@ struct RecallGuardTest : ::testing::Test, TieredCluster {
     a.configure(&LogConfig::quokka_remote_recall, true);
   }
 
-  // The disk has that many percent free.
-  bool is_cancelled(int64_t percent, const std::string& enable = "true") {
+  // The disk has 2 TiB, and a reserve of 4 GiB.
+  bool is_cancelled(int64_t free_gib, const std::string& enable = "true") {
     const std::string before = znodes::encode_config(
         {{"remote.storage.enable", enable}, {"quokka.remote.recall", "true"}});
     zookeeper.put("/config/topics/topic", before);
     const DirectoryHealthPtr health = a.on.partition()->log()->health();
-    a.on.disk.set_free_bytes(health->path(),
-                             a.on.disk.space(health->path())->total_bytes / 100 * percent);
+    a.on.disk.set_free_bytes(health->path(), free_gib << 30);
     health->space().measure(a.on.disk);
     (void)a.work();
     a.on.loop.advance(Duration::seconds(5));
@@ -56,9 +55,9 @@ TEST_F(RecallGuardTest, RecordsThatDoNotFitCancelOnlyTheDownload) {
 }
 
 TEST_F(RecallGuardTest, ACompleteReplicaDoesNotWaitUntilItsDiskIsFull) {
-  EXPECT_FALSE(is_cancelled(50));
+  EXPECT_FALSE(is_cancelled(17));
   EXPECT_FALSE(is_cancelled(9));
-  EXPECT_TRUE(is_cancelled(4));
+  EXPECT_TRUE(is_cancelled(7));
 }
 
 }  // namespace

@@ -19,8 +19,8 @@ namespace {
 Status check_recall_room(const LogFiles& files, int64_t bytes) {
   const Result<DiskSpace> space = files.disk().space(files.health()->path());
   if (!space) return space.error();
-  const int64_t kept = std::max(space->total_bytes / 100 * kRecallFreePercentMin,
-                                2 * files.health()->space().status().reserve_bytes);
+  const int64_t kept =
+      recall_room_bytes(space->total_bytes, files.health()->space().status().reserve_bytes);
   if (space->free_bytes - bytes >= kept) return {};
   return Error{
       ErrorCode::KAFKA_STORAGE_ERROR,

@@ -293,6 +293,7 @@ void LocalCluster::write_broker_properties(int id) {
     keys["quokka.admin.port"] = std::to_string(broker.admin_port);
     keys["quokka.admin.host"] = broker.place.host;
     keys["quokka.log.dir.reserve.bytes"] = "1048576";  // no warnings about the disk of the machine that runs the tests
+    keys["quokka.balance.disk.max.percent"] = "100";
   }
   const BrokerKeys own = options_.keys_of ? options_.keys_of(id, broker.port) : BrokerKeys();
   for (const BrokerKeys* more : {static_cast<const BrokerKeys*>(&options_.keys), &own, static_cast<const BrokerKeys*>(&broker.keys)})

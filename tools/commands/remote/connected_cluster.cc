@@ -280,7 +280,6 @@ class ConnectedCluster final : public TieredCluster {
         replica.upload_lag_bytes = std::max<int64_t>(0, log.upload_lag_bytes);
         replica.log_directory = directory.log_dir;
         replica.free_bytes = directory.usable_bytes;
-        replica.total_bytes = directory.total_bytes;
       }
     };
     for (const auto& directory : answer->message.results)

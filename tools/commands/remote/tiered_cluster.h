@@ -52,7 +52,7 @@ struct TieredReplica {
   std::string error = {};
   int64_t local_size = 0, upload_lag_bytes = 0;
   std::string log_directory = {};
-  int64_t free_bytes = -1, total_bytes = -1;  // of that directory's disk
+  int64_t free_bytes = -1;  // of that directory's disk
 
   bool operator==(const TieredReplica&) const = default;
 };

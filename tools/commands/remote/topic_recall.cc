@@ -73,7 +73,7 @@ Status check_downloaded(const ReplicaSurvey& replicas) {
 }
 
 // A replica's need is the leader's closed segments less its own log, so it is a lower bound. The
-// brokers check the exact sizes.
+// brokers check the exact sizes, and the room for producers, which depends on their configs.
 Status check_room(const ReplicaSurvey& replicas) {
   if (Status led = check_leaders(replicas); !led) return led;
   std::map<PartitionIndex, int64_t> sizes;
@@ -86,15 +86,14 @@ Status check_room(const ReplicaSurvey& replicas) {
   }
   std::map<std::pair<BrokerId, std::string>, int64_t> needs;
   for (const TieredReplica& replica : replicas) {
-    if (replica.remote_only_offsets == 0 || replica.total_bytes < 0) continue;
+    if (replica.remote_only_offsets == 0 || replica.free_bytes < 0) continue;
     int64_t& need = needs[{replica.broker, replica.log_directory}];
     need += std::max<int64_t>(0, sizes[replica.partition] - replica.local_size);
-    if (replica.free_bytes - need >= replica.total_bytes / 100 * kRecallFreePercentMin) continue;
+    if (replica.free_bytes >= need) continue;
     return invalid_request(fmt::format(
-        "The recall does not fit: {} on broker {} needs at least {} more and must keep {} % of {} "
-        "free, but has {} free. Add disk space, move replicas, or lower the topic's retention",
+        "The recall does not fit: {} on broker {} needs at least {} more, but has {} free. "
+        "Add disk space, move replicas, or lower the topic's retention",
         replica.log_directory, replica.broker.value, size_text(need, SizeForm::decimal),
-        kRecallFreePercentMin, size_text(replica.total_bytes, SizeForm::decimal),
         size_text(replica.free_bytes, SizeForm::decimal)));
   }
   return {};
@@ -222,10 +221,6 @@ class Recall {
     if (failing != nullptr && (failing->error.starts_with(kRecallDoesNotFit) ||
                                cluster_.now() - progressed_at_ >= kStallMax))
       return invalid_request(replica_text(*failing, "reports: " + failing->error));
-    for (const TieredReplica& replica : replicas) {
-      if (replica.is_recalling && is_too_full_for_recall(replica.free_bytes, replica.total_bytes))
-        return invalid_request(replica_text(replica, "is running out of disk space"));
-    }
     return {};
   }
 

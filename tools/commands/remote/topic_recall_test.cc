@@ -93,8 +93,7 @@ TEST_F(TopicRecall, TheConfigsStayUntilTheLeaderHasDeletedItsSegments) {
 TEST_F(TopicRecall, ARecallThatCannotFitDoesNotBegin) {
   for (TieredReplica& replica : cluster.replicas) {
     replica.remote_only_offsets = 5;
-    replica.total_bytes = 1000;
-    replica.free_bytes = replica.is_leader ? 1000 : 250;
+    replica.free_bytes = replica.is_leader ? 1000 : 150;
   }
   // Each of the two partitions would fit.
   for (TieredReplica replica : ReplicaSurvey(cluster.replicas)) {
@@ -122,10 +121,6 @@ TEST_F(TopicRecall, ARecallThatCannotFinishIsUndoneWithoutATimeout) {
   cluster.configs["remote.log.delete.on.disable"] = "true";
   expect_undone(follower.error);
   EXPECT_FALSE(cluster.configs.contains("remote.log.delete.on.disable"));
-  follower.error = "";
-  follower.total_bytes = 1000;
-  follower.free_bytes = 40;
-  expect_undone("running out of disk space");
 }
 
 TEST_F(TopicRecall, RemoteRecordsOfATopicWithoutTieringAreNoSuccess) {
