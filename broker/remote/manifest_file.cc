@@ -85,6 +85,7 @@ Status ManifestFile::commit(Manifest next) {
   if (!status) return status;
   next.sequence = manifest_->sequence + 1;
   next.leader_epoch = epoch_;
+  next.copied_from.clear();
   while (next.segments.size() > manifest_edits::kInlineSegmentsMax) {
     const std::string page =
         encode_manifest_page(manifest_edits::spill(next, context_.random.next()));

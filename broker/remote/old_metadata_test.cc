@@ -229,6 +229,16 @@ TEST_F(OldMetadataTest, TheLeaderTakesAnAcceptedGapThatHidesALeaderChange) {
   EXPECT_TRUE(manifest().superseded.empty());
 }
 
+TEST_F(OldMetadataTest, AManifestIsNoLongerACopyOnceALeaderHasWrittenIt) {
+  offload(9);
+  Manifest copy = manifest();
+  copy.copied_from = "another store";
+  put(manifest_key, encode_manifest(copy));
+  a.lead(1);
+  a.settle();
+  EXPECT_EQ(manifest().copied_from, "");
+}
+
 TEST(ManifestAppendTest, TheFirstSegmentMustNotLeaveAHole) {
   Manifest empty;
   empty.start = empty.end = Offset(8);

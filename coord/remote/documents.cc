@@ -164,6 +164,7 @@ Manifest read_manifest_fields(JsonReader& in, const JsonValue& root) {
   manifest.retention = {in.integer(root, "config_changed_ms", 0, INT64_MAX, 0),
                         in.integer(root, "retention_ms", -1, INT64_MAX, -1),
                         in.integer(root, "retention_bytes", -1, INT64_MAX, -1)};
+  manifest.copied_from = in.string(root, "copied_from", "");
   check_manifest(in, manifest);
   return manifest;
 }
@@ -236,6 +237,7 @@ std::string encode_manifest(const Manifest& manifest) {
     }
     out.close_array();
   }
+  if (!manifest.copied_from.empty()) out.field("copied_from", manifest.copied_from);
   if (const RetentionRecord& retention = manifest.retention; retention != RetentionRecord()) {
     out.field("config_changed_ms", retention.changed_ms);
     out.field("retention_ms", std::max<int64_t>(-1, retention.ms));

@@ -127,6 +127,9 @@ struct Manifest {
   std::vector<SupersededManifest> superseded;
   std::vector<UnlistedUpload> unlisted;
   RetentionRecord retention;  // the latest that a leader has seen
+  // The id of the store from which a restore has copied it. It is empty once a leader has written
+  // it.
+  std::string copied_from;
 
   bool empty() const { return pages.empty() && segments.empty(); }
   int64_t bytes() const;

@@ -5,6 +5,7 @@
 #include "coord/remote/layout.h"
 #include "coord/remote/manifest_assembly.h"
 #include "tools/commands/balance/report_text.h"
+#include "tools/commands/remote/store_catalog.h"
 #include "tools/commands/remote/store_repair.h"
 
 namespace quokka {
@@ -59,21 +60,20 @@ Result<bool> copy_objects(ManifestRepair& source, const RepairPlan& plan, Object
   return is_complete;
 }
 
-// The source must continue the target's log. It may start later only by the retention of the same
-// cluster, as when a copy is resumed.
+// The source must continue the target's log. It may start later only if the target is an unused
+// copy of the same store, because retention goes on while a restore is interrupted.
 Status check_replacement(const ManifestRepair& source, const RepairPlan& plan, ObjectStore& target,
                          const Manifest& old) {
   const Result<FlatManifest> flat = flatten_manifest(target, source.folder(), old);
   if (!flat) return flat.error();
   const Manifest& manifest = plan.manifest;
-  const bool is_same_cluster =
-      int64_t{manifest.leader_epoch.value} - old.leader_epoch.value < kEpochsSkipped;
+  const bool is_resumed = old.copied_from == manifest.copied_from;
   const auto is_kept = [&](const RemoteSegment& segment) {
     if (segment.bytes == 0) return true;
-    if (segment.end <= manifest.start) return is_same_cluster && old.end > manifest.start;
+    if (segment.end <= manifest.start) return is_resumed && old.end > manifest.start;
     const auto same = std::ranges::lower_bound(plan.segments, segment.end, {}, &RemoteSegment::end);
     return same != plan.segments.end() && same->name == segment.name &&
-           (manifest.start <= old.start || is_same_cluster);
+           (manifest.start <= old.start || is_resumed);
   };
   if (old.superseded.empty() && flat->lost_pages.empty() &&
       std::ranges::all_of(flat->segments, is_kept))
@@ -93,8 +93,11 @@ Status aim_at(ObjectStore& target, const ManifestRepair& source, RepairPlan& pla
   Result<Manifest> old = Manifest();
   if (*stored) old = parse_manifest(object_url(target, key), (*stored)->content);
   if (!old) return old.error();
-  if (Status safe = check_replacement(source, plan, target, *old); !safe) return safe;
+  const Result<VersionedMarker> owner = read_store_marker(source.store());
+  if (!owner) return owner.error();
   Manifest& manifest = plan.manifest;
+  manifest.copied_from = owner->marker.store_id.str();
+  if (Status safe = check_replacement(source, plan, target, *old); !safe) return safe;
   manifest.superseded.clear();
   manifest.unlisted.clear();
   plan.superseded.reset();

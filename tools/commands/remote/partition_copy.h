@@ -7,10 +7,6 @@
 
 namespace quokka {
 
-// A restore raises the leader epochs by this much, because clients may have seen leaders of the
-// former cluster that never wrote a manifest.
-inline constexpr int32_t kEpochsSkipped = 1000;
-
 // Fails if a copy would replace records that only the target has. It writes nothing.
 Status check_partition_copy(const ManifestRepair& source, const RepairPlan& plan,
                             ObjectStore& target);

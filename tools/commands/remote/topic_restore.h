@@ -7,6 +7,10 @@
 
 namespace quokka {
 
+// A restore raises the leader epochs by this much, because clients may have seen leaders of the
+// former cluster that never wrote a manifest.
+inline constexpr int32_t kEpochsSkipped = 1000;
+
 struct RestoreOrder {
   TopicSelection topics = {};
   RestoreOverrides overrides = {};

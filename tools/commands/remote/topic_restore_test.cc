@@ -321,13 +321,13 @@ TEST_F(TopicRestore, ARehearsalCopyDoesNotReplaceRecordsThatItLacks) {
   ManifestRepair resumed(store, folder, {});
   EXPECT_TRUE(check_partition_copy(resumed, *resumed.plan({}), own).ok())
       << "a copy may be resumed";
+  put(std::string(remote_layout::kMarkerKey), encode_store_marker({Uuid{6, 6}, "rehearsal"}));
   order.overrides.configs["retention.ms"] = "-1";
   for (const Manifest& lacking : {manifest, rehearsed, Manifest()}) {
     manifest = lacking;
     for (const auto& [key, content] : store.objects())
       if (key.starts_with(folder) && key >= key_at(lacking.end.value, "")) remove(key);
     manifest.sequence += 100;
-    manifest.leader_epoch = LeaderEpoch(7 + kEpochsSkipped);
     commit();
     for (const bool is_dry_run : {true, false}) {
       order.is_dry_run = is_dry_run;
