@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <string_view>
 
 namespace quokka {
@@ -19,15 +20,29 @@ class DeletionHold {
  public:
   // Automatic deletions check this. It is also true for a moment after each reconnection, until the
   // broker has checked that ZooKeeper's data is current.
-  bool is_active() const { return state_ != State::released; }
+  bool is_active() const { return state_ != State::released || has_unconfirmed_report(); }
   // Explicit requests check this, so that an ordinary reconnection does not affect them.
   bool awaits_confirmation() const { return state_ == State::unconfirmed; }
 
   enum class State { released, checking, unconfirmed };
   void set(State state) { state_ = state; }
 
+  // The latest metadata generation that needs no confirmation any more. It must be set before the
+  // state.
+  int32_t confirmed_generation() const { return confirmed_; }
+  void set_confirmed_generation(int32_t generation) { confirmed_ = generation; }
+
+  // Reports that ZooKeeper has lost metadata of `generation`. The hold is then active until a later
+  // generation is confirmed, which RecoverySubsystem begins. Only the coordination loop calls it.
+  void report_lost_metadata(int32_t generation) {
+    if (generation > reported_) reported_ = generation;
+  }
+  int32_t reported_generation() const { return reported_; }
+  bool has_unconfirmed_report() const { return reported_ >= confirmed_; }
+
  private:
   std::atomic<State> state_{State::released};
+  std::atomic<int32_t> confirmed_{0}, reported_{-1};
 };
 
 // The default for a part that runs without LogDirectories, as in a test.
