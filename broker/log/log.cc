@@ -23,7 +23,7 @@ Log::Log(Disk& disk, Opening opening)
 Log::~Log() = default;
 
 void Log::set_config(LogConfigPtr config) {
-  config = tier_mark_.apply(std::move(config), log_start() < local_.start_offset(), files_.health()->deletion_hold().is_active());
+  config = tier_mark_.apply(std::move(config), log_start() < local_.start_offset(), files_.health()->deletion_hold());
   if (config != tier_mark_.wanted() && *config == *config_) return;
   if (config_->remote_storage_enable && !config->remote_storage_enable) {
     offsets_.on_deleted_below(local_.start_offset());

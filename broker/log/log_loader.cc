@@ -233,7 +233,7 @@ Status LogLoader::apply_tier_mark() {
   const Offset local_start = found_.empty() ? log_->log_start() : found_.front().base;
   const bool has_epochs = stored_epochs_ && !stored_epochs_->entries().empty();
   const bool has_remote_records = log_->log_start() < local_start && (!has_epochs || stored_epochs_->entries().front().start < local_start);
-  log_->config_ = mark.apply(log_->config_, has_remote_records, log_->files().health()->deletion_hold().is_active());
+  log_->config_ = mark.apply(log_->config_, has_remote_records, log_->files().health()->deletion_hold());
   if (mark.conflict() != ConfigConflict::none)
     note("the log is tiered, but ZooKeeper has no config or an older one for its topic. No records are deleted until that is resolved, "
          "and `quokka explain` says how");

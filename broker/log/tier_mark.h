@@ -5,14 +5,15 @@
 #include <string>
 #include <string_view>
 
+#include "broker/log/deletion_hold.h"
 #include "broker/log/log_config.h"
 #include "broker/log/unsynced_changes.h"
 
 namespace quokka {
 
 struct TierRecord {
-  // No config counts as newer than a record with this time. An older config sets it, so that a
-  // later change of some other key, such as a replication throttle, does not end the conflict.
+  // No config counts as newer than a record with this time. An older config without tiering sets
+  // it, so that a later change of some other key, such as a throttle, does not end the conflict.
   static constexpr int64_t kDisputed = INT64_MAX;
 
   // The latest retention that the log has seen, and LogConfig::changed_ms of that config.
@@ -21,6 +22,8 @@ struct TierRecord {
   Offset remote_end{0};
   int64_t remote_timestamp = -1;
   Offset requested_start{0};  // the highest offset of a DeleteRecords request to this replica
+  // The confirmed metadata generation of the retention. Confirming a later one supersedes it.
+  int32_t generation = 0;
 
   bool operator==(const TierRecord&) const = default;
 };
@@ -28,8 +31,11 @@ struct TierRecord {
 // How the topic's config in ZooKeeper contradicts what the log has recorded.
 enum class ConfigConflict {
   none,
-  untiered,           // Tiering is off, but nobody has asked to delete the remote records.
-  shorter_retention,  // The config is older than the recorded one, and would delete more.
+  // Tiering is off without a current request to delete the remote records. Only a config ends this.
+  untiered,
+  // The config is older than the recorded one, and would delete more. This lasts until the newer
+  // config arrives, or until the DeletionHold takes over because ZooKeeper has lost that config.
+  shorter_retention,
 };
 
 // Keeps a config that has gone back in time, as after a restore of ZooKeeper, from deleting
@@ -48,11 +54,14 @@ class TierMark {
   void take_over(const TierMark& original);
 
   // Returns the config under which the log must run if the topic has `wanted`.
-  LogConfigPtr apply(LogConfigPtr wanted, bool has_remote_records, bool are_deletions_held);
+  LogConfigPtr apply(LogConfigPtr wanted, bool has_remote_records, const DeletionHold& hold);
   // The argument of the last apply().
   const LogConfigPtr& wanted() const { return wanted_; }
   ConfigConflict conflict() const { return conflict_; }
-  bool is_disputed() const { return record_ && record_->changed_ms == TierRecord::kDisputed; }
+  bool is_disputed() const {
+    return conflict_ == ConfigConflict::shorter_retention ||
+           (record_ && record_->changed_ms == TierRecord::kDisputed);
+  }
 
   // Only a leader applies retention.ms and retention.bytes to a tiered log, because only it
   // compares the config with the manifest. Followers adopt its log start offset.

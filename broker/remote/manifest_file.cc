@@ -54,7 +54,9 @@ Status ManifestFile::load() {
   const RetentionRecord& retention = manifest_->retention;
   if (retention.changed_ms <= tier.facts().config->changed_ms) return {};
   tier.update_record([&](TierRecord& record) {
-    if (retention.changed_ms <= record.changed_ms) return;
+    if (retention.generation < record.generation || retention.changed_ms <= record.changed_ms)
+      return;
+    record.generation = retention.generation;
     record.changed_ms = retention.changed_ms;
     record.retention_ms = retention.ms;
     record.retention_bytes = retention.bytes;

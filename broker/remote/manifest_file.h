@@ -61,7 +61,7 @@ class ManifestFile {
 };
 
 inline RetentionRecord retention_record(const TierRecord& record) {
-  return {record.changed_ms, record.retention_ms, record.retention_bytes};
+  return {record.changed_ms, record.retention_ms, record.retention_bytes, record.generation};
 }
 
 }  // namespace quokka

@@ -2,8 +2,10 @@
 // The ids are rows of integration-tests/hazards.md.
 #include <gmock/gmock.h>
 
+#include "broker/remote/lost_config.h"
 #include "broker/remote/testing/tiered_broker.h"
 #include "coord/remote/manifest_edits.h"
+#include "coord/session/testing/fake_zookeeper.h"
 
 namespace quokka::testing {
 namespace {
@@ -72,26 +74,80 @@ TEST_F(OldMetadataTest, T25ALogOfAnUnknownTopicTakesTheConfigOfTheRestoredOne) {
   EXPECT_EQ(a.consume().size(), 21U);
 }
 
-TEST_F(OldMetadataTest, T25AnOlderRetentionCountsOnlyAfterTheNewerOneIsBack) {
+TEST_F(OldMetadataTest, T25AnOlderRetentionWaitsForAConfirmation) {
+  a.on.directories->deletion_hold().set_confirmed_generation(3);
   a.on.set_config(config_at(200));
   offload(21);
-  // Only the manifest tells the second replica about the newer config.
+  // The second replica learns of the newer config only from the manifest.
   for (TieredBroker* broker : {&a, &b}) {
     restart_with(*broker, config_at(100, 1000), broker == &a ? 1 : 2);
+    RetentionRecord missed;
+    broker->parts->context.look_for_config =
+        [&](const std::string&, const RetentionRecord& record) { missed = record; };
     broker->settle();
+    EXPECT_EQ(missed, (RetentionRecord{200, -1, -1, 3}));
     broker->on.loop.advance(Duration::seconds(60));
     broker->on.set_config(config_at(LogConfig::kUnreadable));
     broker->settle();
-    broker->on.set_config(config_at(300, 1000));  // Some other key has changed.
+    broker->on.set_config(config_at(100, 1000));
     apply_all_retention(*broker);
-    EXPECT_THAT(conflict_of(*broker), HasSubstr("is older than"));
     EXPECT_EQ(broker->consume().size(), 21U);
+    broker->parts->context.look_for_config = nullptr;
   }
-  b.on.set_config(config_at(400));
+  DeletionHold& hold = b.on.directories->deletion_hold();
+  hold.set(DeletionHold::State::unconfirmed);
   b.settle();
-  b.on.set_config(config_at(500, 1000));
+  EXPECT_EQ(conflict_of(b), "");
+  EXPECT_GT(b.tiered().held_records().bytes, 0);
+  EXPECT_EQ(manifest().retention.ms, -1);
+  hold.set_confirmed_generation(4);
+  hold.set(DeletionHold::State::released);
+  b.lead(3);
   b.settle();
   EXPECT_TRUE(keys(".log").empty());
+  EXPECT_EQ(manifest().retention, (RetentionRecord{100, 1000, -1, 4}));
+}
+
+TEST_F(OldMetadataTest, AConfirmationDoesNotCoverALogWithAnUntieredConfig) {
+  LogConfig untiered = config_at(100, 1000);
+  untiered.remote_storage_enable = false;
+  a.on.set_config(config_at(200));
+  offload(21);
+  restart_with(a, untiered, 1);
+  a.on.directories->deletion_hold().set_confirmed_generation(1);
+  a.settle();
+  EXPECT_EQ(a.facts().conflict, ConfigConflict::untiered);
+  a.on.set_config(config_at(300, 1000));
+  EXPECT_EQ(a.facts().conflict, ConfigConflict::shorter_retention);
+}
+
+TEST_F(OldMetadataTest, OnlyAConfigThatZookeeperHasLostActivatesTheHold) {
+  FakeZookeeper zookeeper{a.on.loop};
+  FakeSession session{zookeeper, a.on.loop, 600'000};
+  Scope scope{a.on.loop};
+  const auto is_lost = [&](const std::string& topic, int64_t changed_ms, int32_t generation = 0) {
+    DeletionHold hold;
+    hold.set_confirmed_generation(generation);
+    report_if_config_is_lost(session, scope, hold, topic, {changed_ms});
+    a.on.loop.advance(Duration::seconds(1));
+    return hold.is_active();
+  };
+  a.on.loop.advance(Duration::seconds(1));
+  const int64_t written_ms = a.on.loop.wall_now().ms;
+  for (const char* path : {"/config", "/config/brokers", "/config/topics", "/config/topics/t"})
+    zookeeper.put(path, "");
+  EXPECT_FALSE(is_lost("t", written_ms)) << "the broker's notification lags";
+  EXPECT_FALSE(is_lost("deleted", written_ms));
+  EXPECT_TRUE(is_lost("t", written_ms + 1));
+  EXPECT_FALSE(is_lost("t", written_ms + 1, 1)) << "the restore is confirmed";
+  zookeeper.put("/config/brokers/<default>", "");
+  EXPECT_FALSE(is_lost("t", written_ms + 1));
+}
+
+TEST_F(OldMetadataTest, AMarkWithoutAGenerationIsIntact) {
+  TierMark mark = a.on.partition()->log()->log->tiering().mark();
+  EXPECT_TRUE(mark.load("0\n200 -1 -1\n20 5\n7\n"));
+  EXPECT_EQ(mark.encode(), "0\n200 -1 -1\n20 5\n7\n0\n");
 }
 
 TEST_F(OldMetadataTest, AFollowerLeavesTheTotalRetentionToItsLeader) {

@@ -244,7 +244,8 @@ Status RemoteRetention::purge(const TierFacts& facts) {
   Manifest next = *file_.manifest();
   const Offset end = std::max(known_end(next), facts.log_end);
   const LogConfig& config = *facts.config;
-  next.retention = {config.changed_ms, config.retention_ms, config.retention_bytes};
+  next.retention = {config.changed_ms, config.retention_ms, config.retention_bytes,
+                    context.hold().confirmed_generation()};
   Status status;
   if (!next.empty() || !next.superseded.empty()) {
     log_info("Deleting the {} remote segments of {} because of remote.log.delete.on.disable",

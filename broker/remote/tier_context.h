@@ -66,6 +66,8 @@ struct TierContext {
   // It does not wait, and is called again at every retry. It may be empty.
   std::function<void(const TopicPartition&, LeaderEpoch current, LeaderEpoch above)>
       request_leader_epoch{};
+  // Starts report_if_config_is_lost(), and does not wait for it. It may be empty.
+  std::function<void(const std::string& topic, const RetentionRecord&)> look_for_config{};
 
   const DeletionHold& hold() const { return directories.deletion_hold(); }
 };

@@ -26,6 +26,14 @@ TieredPartition::TieredPartition(TierContext& context, PartitionPtr partition)
       copying_since_(context.loop.wall_now()) {}
 
 TieredPartition::Upkeep TieredPartition::keep_up(bool is_store_usable) {
+  Upkeep upkeep = serve_role(is_store_usable);
+  const TierFacts facts = PartitionTier(*partition_).facts();
+  if (facts.conflict == ConfigConflict::shorter_retention && context_.look_for_config)
+    context_.look_for_config(partition_->name().topic, retention_record(facts.record));
+  return upkeep;
+}
+
+TieredPartition::Upkeep TieredPartition::serve_role(bool is_store_usable) {
   PartitionTier tier(*partition_);
   // A recall or DeleteRecords may have ended the need for the remote records.
   tier.update_record([](TierRecord&) {});

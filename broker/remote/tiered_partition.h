@@ -48,6 +48,7 @@ class TieredPartition {
   ExpiredRecords held_records() const;
 
  private:
+  Upkeep serve_role(bool is_store_usable);
   Status keep_up_with_store(const TierFacts& facts);
   Status resume_leading(const TierFacts& facts);
   Status lead(const TierFacts& facts);

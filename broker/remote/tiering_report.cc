@@ -23,7 +23,7 @@ Error config_conflict(const std::string& topic, const TierFacts& facts) {
         "the topic's config in ZooKeeper is older than the last one that the "
         "partition had, and would delete more than " +
             retention,
-        command + ". You can shorten the retention afterwards");
+        "if this lasts, " + command);
   }
   const char* otherwise =
       facts.record.changed_ms == TierRecord::kDisputed

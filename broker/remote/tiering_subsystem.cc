@@ -7,6 +7,7 @@
 #include "broker/peers/leader_epoch_requester.h"
 #include "broker/recovery/pending_deletions.h"
 #include "broker/remote/diagnosis/tiering_metrics.h"
+#include "broker/remote/lost_config.h"
 #include "broker/remote/recall_guard.h"
 #include "broker/remote/remote_timestamps.h"
 #include "broker/remote/tier_scheduler.h"
@@ -104,6 +105,13 @@ TieringSubsystem::TieringSubsystem(NodeContext& context) : context_(context) {
   parts_ = std::make_unique<Parts>(context, services, *ports);
   parts_->context.request_leader_epoch =
       std::bind_front(&LeaderEpochRequester::request, &services.get<LeaderEpochRequester>());
+  parts_->context.look_for_config = [this](const std::string& topic,
+                                           const RetentionRecord& recorded) {
+    polling_.post([this, topic, recorded] {
+      report_if_config_is_lost(context_.services().get<ZookeeperSession>(), polling_,
+                               parts_->context.directories.deletion_hold(), topic, recorded);
+    });
+  };
   services.provide(parts_->scheduler);
   auto source = std::make_unique<RemoteSource>(parts_->context, context.config(), ports->reads,
                                                parts_->disk_cache, parts_->tiered);

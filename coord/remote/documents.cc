@@ -161,9 +161,11 @@ Manifest read_manifest_fields(JsonReader& in, const JsonValue& root) {
   for (const JsonValue& entry : in.array(root, "unlisted"))
     manifest.unlisted.push_back(
         {read_name(in, entry), in.integer(entry, "since_ms", 0, INT64_MAX)});
-  manifest.retention = {in.integer(root, "config_changed_ms", 0, INT64_MAX, 0),
-                        in.integer(root, "retention_ms", -1, INT64_MAX, -1),
-                        in.integer(root, "retention_bytes", -1, INT64_MAX, -1)};
+  manifest.retention = {
+      in.integer(root, "config_changed_ms", 0, INT64_MAX, 0),
+      in.integer(root, "retention_ms", -1, INT64_MAX, -1),
+      in.integer(root, "retention_bytes", -1, INT64_MAX, -1),
+      static_cast<int32_t>(in.integer(root, "config_generation", 0, INT32_MAX - 1, 0))};
   manifest.copied_from = in.string(root, "copied_from", "");
   check_manifest(in, manifest);
   return manifest;
@@ -242,6 +244,7 @@ std::string encode_manifest(const Manifest& manifest) {
     out.field("config_changed_ms", retention.changed_ms);
     out.field("retention_ms", std::max<int64_t>(-1, retention.ms));
     out.field("retention_bytes", std::max<int64_t>(-1, retention.bytes));
+    if (retention.generation > 0) out.field("config_generation", retention.generation);
   }
   return out.close().take();
 }

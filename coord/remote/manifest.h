@@ -111,6 +111,7 @@ struct UnlistedUpload {
 struct RetentionRecord {
   int64_t changed_ms = 0;  // the mtime of the topic's config znode; 0 if it is unknown
   int64_t ms = -1, bytes = -1;
+  int32_t generation = 0;  // the metadata generation that was confirmed at that time
 
   bool operator==(const RetentionRecord&) const = default;
 };

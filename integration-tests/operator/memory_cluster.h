@@ -19,6 +19,7 @@ struct ZookeeperState {
   Properties configs;
   int64_t changed_ms = 0;
   int epoch = 0;
+  int32_t confirmed_generation = 0, generation = 0;
 };
 
 // Serves the commands of `quokka remote` from the real logs and the real tiering code. One thread
@@ -66,6 +67,22 @@ class MemoryCluster : public testing::TieredCluster, public quokka::TieredCluste
       follower().replicate(*leader);
   }
 
+  // Stands in for RecoverySubsystem. The disks have no stamps, so only tiering notices a restore.
+  void update_holds() {
+    for (TieredBroker* broker : {&a, &b}) {
+      DeletionHold& hold = broker->on.directories->deletion_hold();
+      hold.set_confirmed_generation(zookeeper.confirmed_generation);
+      hold.set(is_held() ? DeletionHold::State::unconfirmed : DeletionHold::State::released);
+      broker->parts->context.look_for_config = [this](const std::string&,
+                                                      const RetentionRecord& recorded) {
+        zookeeper.generation = std::max(zookeeper.generation, recorded.generation + 1);
+        for (TieredBroker* each : {&a, &b})
+          each->on.directories->deletion_hold().set(DeletionHold::State::unconfirmed);
+      };
+    }
+  }
+  bool is_held() const { return zookeeper.confirmed_generation < zookeeper.generation; }
+
   // Runs the background work of both brokers, and lets a minute pass.
   void run_brokers() {
     for (TieredBroker* broker : {leader, &follower()}) {
@@ -96,7 +113,8 @@ class MemoryCluster : public testing::TieredCluster, public quokka::TieredCluste
   Status create_topic(const TopicDefinition& topic, bool validate_only) override {
     if (validate_only) return {};
     before_step();
-    zookeeper = {true, topic.configs, ++clock_ms_, 0};
+    zookeeper = {
+        true, topic.configs, ++clock_ms_, 0, zookeeper.confirmed_generation, zookeeper.generation};
     if (const auto restored = zookeeper.configs.extract(kRestoreConfig))
       zookeeper.epoch = parse_restored_topic(restored.mapped())->first_leader_epoch.value;
     for (TieredBroker* broker : {&a, &b})

@@ -178,7 +178,7 @@ class OperatorSchedule : private MemoryCluster {
       zookeeper_backup_.has_topic = true;
       zookeeper_backup_.configs["retention.ms"] = "-1";
     };
-    if (zookeeper.configs.at("retention.ms") != "-1" || is_blind_ || !leads()) return;
+    if (zookeeper.configs.at("retention.ms") != "-1" || is_blind_ || is_held() || !leads()) return;
     if (!is_set("remote.storage.enable") && draw_.below(2) == 0) return enable_tiering();
     with_faults([this] {
       std::ostringstream out;
@@ -222,8 +222,10 @@ class OperatorSchedule : private MemoryCluster {
       if (broker == leader ? of_leader : of_follower) put_files_back(*broker);
       broker->restart();
     }
+    update_holds();
     if (!zookeeper.has_topic) return;
     elect_longest();
+    for (TieredBroker* broker : {&a, &b}) (void)broker->tiered().keep_up(false);
     // The store may be away for so long that the leader takes writes without a look at it.
     if (draw_.below(4) == 0) {
       leader->on.loop.advance(Duration::seconds(3));
@@ -254,6 +256,8 @@ class OperatorSchedule : private MemoryCluster {
     ASSERT_TRUE(zookeeper.has_topic);
     work();
     enable_tiering();
+    zookeeper.confirmed_generation = zookeeper.generation;
+    update_holds();
     elect(*leader);
     work();
     if (leader->tiered().status().conflict) destroys_nothing([this] { repair(); });
