@@ -176,7 +176,12 @@ void BalancerShell::poll_progress() {
   // Only a survey shows the end of a move between log directories.
   const Duration pause =
       Duration::millis(std::ranges::any_of(asked, &StoredMove::is_between_dirs) ? 200 : 1000);
-  requests_.survey(executor.running().survey_targets(term()->picture), BrokerRequests::kTimeout,
+  auto targets = executor.running().survey_targets(term()->picture);
+  // A small move can complete between two surveys, so a destination's loss of the object store must
+  // be known before the move starts. The request names a partition only to keep the response small.
+  if (!executor.queue().empty())
+    for (BrokerId id : core_->last_plan().with_store) targets[id].insert(asked.front().partition);
+  requests_.survey(targets, BrokerRequests::kTimeout,
                    [this, pause, asked = std::move(asked)](const Survey& survey) {
                      if (const std::optional<ControllerRunner::Term> current = term())
                        core_->on_survey(asked, survey, current->picture, context_.loop().now());

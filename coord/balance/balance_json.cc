@@ -90,6 +90,7 @@ void members(auto& visit, BalanceReport& m) {
   visit("brokers", m.brokers);
   visit("moves", m.moves);
   visit("blocked", m.blocked);
+  visit("awaits_store", m.awaits_store);
 }
 
 void members(auto& visit, ReplicationFactorChange& m) {

@@ -179,7 +179,7 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
     return std::nullopt;
   }
   PlanningJob job = measuring_job(picture);
-  add_absent_brokers(job.load, now);
+  add_absent_brokers(job.load);
   const bool is_requested = evens_out && !intentions_.is_filling;
   job.goals = {is_automatic || evens_out, is_automatic || evens_out, evens_out,
                settings_.disk_max_percent};
@@ -196,12 +196,10 @@ std::optional<PlanningJob> BalancerCore::check(const Picture& picture, bool is_c
 }
 
 // The picture omits an offline broker without replicas, which may be the only destination in its
-// rack. Nothing marks such a broker as gone for good, so it counts only for a while.
-void BalancerCore::add_absent_brokers(ClusterLoad& load, MonoTime now) const {
+// rack. Such a broker counts until the operator decommissions it.
+void BalancerCore::add_absent_brokers(ClusterLoad& load) const {
   for (const auto& [id, since] : brokers_.offline_since()) {
-    if (now - since >= kBalancerWaitMax || intentions_.decommissioned.contains(id) ||
-        intentions_.lost.contains(id))
-      continue;
+    if (intentions_.decommissioned.contains(id) || intentions_.lost.contains(id)) continue;
     const auto at = std::ranges::lower_bound(load.brokers, id, {}, &BrokerLoad::id);
     if (at != load.brokers.end() && at->id == id) continue;
     BrokerLoad& absent = *load.brokers.emplace(at);
@@ -285,7 +283,12 @@ void BalancerCore::adopt(PlanningOutcome outcome, MonoTime now) {
 Result<BalancerCore::Effects> BalancerCore::on_command(const BalanceCommand& command,
                                                        const Picture& picture, MonoTime now) {
   const CheckedEvent event(*this);
-  Result<BalanceIntentions> changed = after_command(intentions_, command, picture);
+  BalanceIntentions before = intentions_;
+  // after_command() rejects an offline broker without replicas as unknown, unless it is marked.
+  for (BrokerId id : command.brokers)
+    if (command.action == BalanceAction::decommission && brokers_.offline_since().contains(id))
+      before.decommissioned.insert(id);
+  Result<BalanceIntentions> changed = after_command(before, command, picture);
   if (!changed) return changed.error();
   intentions_ = *std::move(changed);
   // The response must not report the finished moves of an earlier command.

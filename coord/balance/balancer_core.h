@@ -58,6 +58,10 @@ class BalancerCore {
   // ---- For reports
 
   BalanceState state(MonoTime now) const;
+  // Balancing is unfinished while a broker cannot take its share of the tiered partitions.
+  bool awaits_store() const {
+    return !intentions_.evening_out.empty() && !last_plan_.without_store.empty();
+  }
   // The result of the last plan. Its moves have gone to the executor.
   const PlanningOutcome& last_plan() const { return last_plan_; }
   bool is_repair_stopped() const { return is_repair_stopped_; }
@@ -88,11 +92,7 @@ class BalancerCore {
   bool may_start_moves() const {
     return !intentions_.is_paused && !settings_.awaits_restore_confirmation;
   }
-  // Balancing is unfinished while a broker cannot take its share of the tiered partitions.
-  bool awaits_store() const {
-    return !intentions_.evening_out.empty() && !last_plan_.without_store.empty();
-  }
-  void add_absent_brokers(ClusterLoad& load, MonoTime now) const;
+  void add_absent_brokers(ClusterLoad& load) const;
 
   BalancerSettings settings_;
   BalanceIntentions intentions_;

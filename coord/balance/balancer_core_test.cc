@@ -503,20 +503,36 @@ TEST(BalancerCore, BalancingIsBlockedUntilTheNewBrokerCanUseTheStore) {
   }
 }
 
-TEST(BalancerCore, QueuedMovesAreDroppedWhenTheirDestinationLosesTheStore) {
+TEST(BalancerCore, OnlyMovesThatWouldCostAccessToTheStoreAreCancelled) {
+  for (const bool is_tiered : {false, true}) {
+    Growing h;
+    h.is_tiered = is_tiered;
+    ASSERT_TRUE(h.command(is_tiered ? factor("t", 4) : decommission(3)).ok());
+    const size_t started = h.copies;
+    h.without_store = {BrokerId(4)};
+    h.poll();
+    h.settle();
+    EXPECT_EQ(h.reassignments().size(), started);
+    EXPECT_EQ(h.copies, started);
+  }
+}
+
+TEST(BalancerCore, MovesAreCancelledWhenTheirDestinationLosesTheStore) {
   Growing h;
   h.is_tiered = true;
   ASSERT_TRUE(h.command({BalanceAction::balance, true}).ok());
-  const size_t started = h.replicas_on(4);
+  ASSERT_GT(h.replicas_on(4), 0u);
   h.without_store = {BrokerId(4)};
   h.poll();
+  h.settle();
   h.run(20);
-  EXPECT_EQ(h.replicas_on(4), started);
+  EXPECT_EQ(h.replicas_on(4), 0u);
+  EXPECT_TRUE(parse_balance_report(json_of(h.report()))->awaits_store);
   ASSERT_TRUE(h.command({BalanceAction::cancel, true}).ok());
   EXPECT_EQ(h.report().state, BalanceState::idle);
 }
 
-TEST(BalancerCore, ThePlannerKnowsAnEmptyBrokerThatMayBeRestarting) {
+TEST(BalancerCore, ThePlannerKnowsAnEmptyOfflineBrokerUntilItIsDecommissioned) {
   Growing h;
   h.wait(1);
   h.kill_broker(4);
@@ -527,6 +543,8 @@ TEST(BalancerCore, ThePlannerKnowsAnEmptyBrokerThatMayBeRestarting) {
   };
   EXPECT_EQ(known_brokers(), 4u);
   h.wait(301);
+  EXPECT_EQ(known_brokers(), 4u);
+  ASSERT_TRUE(h.command(decommission(4)).ok());
   EXPECT_EQ(known_brokers(), 3u);
 }
 

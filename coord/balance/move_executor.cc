@@ -46,7 +46,8 @@ bool MoveExecutor::follow(const Picture& picture, const BrokerHistory& brokers,
             ? stored.to
             : intersection(picture.partition(key.first)->assignment.adding, stored.to);
     const auto is_gone = [&](BrokerId id) { return brokers.offline_for(id, now) >= wait_max; };
-    if (!move.is_cancelled && !held_.contains(key.first) && std::ranges::any_of(targets, is_gone))
+    if (!move.is_cancelled && !held_.contains(key.first) &&
+        (move.loses_store || std::ranges::any_of(targets, is_gone)))
       cancel(stored, picture, actions);
   }
   if (now >= next_expiry_check_) {

@@ -41,7 +41,8 @@ class MoveExecutor {
 
   // ---- Each of these returns true if the plan has become outdated.
 
-  // Handles the moves that have ended, and cancels those whose new broker stays offline.
+  // Handles the moves that have ended, and cancels those whose new broker stays offline or has lost
+  // the object store.
   bool follow(const Picture& picture, const BrokerHistory& brokers,
               const BalancerSettings& settings, MonoTime now, MoveActions& actions);
   bool start_moves(const Picture& picture, MoveQueue::Limits limits, MonoTime now,

@@ -78,6 +78,8 @@ struct BalanceReport {
   std::vector<BrokerReport> brokers{};  // ascending by id
   std::vector<MoveReport> moves{};      // the running ones come first
   std::vector<BlockedMove> blocked{};
+  // Balancing cannot finish until a broker can use the object store. Other moves may be running.
+  bool awaits_store = false;
 
   bool operator==(const BalanceReport&) const = default;
 };

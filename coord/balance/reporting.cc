@@ -187,7 +187,7 @@ std::vector<std::string> notes_of(const BalancerCore& core, const Brokers& broke
   if (core.settings().awaits_restore_confirmation)
     notes.emplace_back(
         "ZooKeeper was restored, so no move starts until an operator runs `quokka "
-        "confirm-restore`.");
+        "confirm-restore --bootstrap-server BROKERS --execute`.");
   if (intentions.is_paused)
     notes.emplace_back(
         "The balancer is paused, so it starts no move. Continue with `quokka balance --resume "
@@ -244,6 +244,7 @@ BalanceReport report_of(const BalancerCore& core, const Picture& picture,
   BalanceReport report;
   report.is_automatic = core.settings().is_automatic;
   report.state = core.state(now);
+  report.awaits_store = core.awaits_store();
   report.throttle = core.limits().throttle;
   report.progress = core.executor().progress(picture, core.limits(), now);
   reporting::Brokers brokers = reporting::brokers_of(core, picture);

@@ -89,6 +89,23 @@ void measure_reassignment(RunningMove& move, const PartitionPicture& partition, 
   if (!partition.assignment.adding.empty()) move.progress.on_sizes(bytes, copied, now);
 }
 
+bool loses_store(const StoredMove& move, const PartitionPicture& partition, const Survey& survey,
+                 const Sizes& sizes) {
+  if (move.is_between_dirs() || !partition.state ||
+      difference(partition.state->isr, move.to).empty())
+    return false;
+  const auto is_tiered = [&](BrokerId id) {
+    const SurveyedReplica* replica = sizes.current({move.partition, id});
+    return replica != nullptr && replica->is_tiered;
+  };
+  const auto lacks_store = [&](BrokerId id) {
+    const auto found = survey.brokers.find(id);
+    return found != survey.brokers.end() && found->second.store_access == StoreAccess::unusable;
+  };
+  return std::ranges::any_of(partition.assignment.replicas, is_tiered) &&
+         std::ranges::any_of(difference(move.to, move.from), lacks_store);
+}
+
 }  // namespace
 }  // namespace running_moves
 
@@ -159,6 +176,7 @@ int64_t RunningMoves::on_survey(const std::vector<StoredMove>& asked, const Surv
     if (found == moves_.end() || partition == nullptr) continue;
     RunningMove& move = found->second;
     if (move.stored.to != each.to || move.stored.to_dir != each.to_dir) continue;
+    move.loses_store = running_moves::loses_store(move.stored, *partition, survey, sizes);
     const int64_t before = move.progress.copied();
     if (each.is_between_dirs())
       running_moves::measure_dir_move(move, survey, sizes, now);

@@ -28,6 +28,9 @@ struct RunningMove {
   bool is_cancelled = false;  // by the balancer
   // For a move between log directories, once a survey has shown its end: whether it succeeded.
   std::optional<bool> has_arrived{};
+  // The last survey showed that the move would replace an in-sync replica of a tiered partition
+  // with one that cannot use the object store.
+  bool loses_store = false;
 };
 
 struct EndedMove {

@@ -81,7 +81,7 @@ std::optional<Hazard> find_rack_hazard(const Layout& layout, uint32_t p, Slots a
   const int64_t fullest = spread_of(layout, after).fullest;
   for (int32_t index = 0; index < std::ssize(layout.brokers()); ++index) {
     const BrokerLoad& broker = layout.load().brokers[index];
-    // One such broker makes the other steps ignore all racks.
+    // A single candidate without a rack makes the planner ignore all racks.
     if (layout.brokers()[index].is_candidate && !broker.rack)
       return rack_hazard(broker.id, "has no broker.rack");
     if (has_broker(after, index) || in_rack_of(layout, after, index) + 1 >= fullest) continue;
@@ -93,7 +93,7 @@ std::optional<Hazard> find_rack_hazard(const Layout& layout, uint32_t p, Slots a
 }  // namespace
 }  // namespace hazards
 
-// Tools of earlier releases reject a report with an unknown obstacle, so this has none of its own.
+// It reuses an Obstacle, because tools of earlier releases reject a report with an unknown one.
 Hazard store_hazard(const Layout& layout, int32_t broker) {
   return {Obstacle::too_few_brokers,
           fmt::format("It is tiered, and broker {} is not known to have access to the object "

@@ -151,8 +151,8 @@ class RequiredMoves {
     // The highest goes. An offline replica that nothing would replace blocks the move if it stays.
     const auto rank = [&](const Slot& slot) {
       const bool must_leave = reason_to_leave(p, slot).has_value();
-      // A leaving replica that is alone in its rack is replaced there, and a crowded one is
-      // dropped.
+      // A leaving replica goes before one that shares a rack only if its own rack has no candidate.
+      // Otherwise it can be replaced within that rack, which the partition then keeps.
       const bool leaves_with_rack = must_leave && layout_.brokers()[slot.broker].rack == kNoRack;
       return std::tuple(slot.is_offline && !must_leave, slot.is_offline, !slot.is_in_sync,
                         !layout_.can_serve(p, slot.broker), leaves_with_rack,

@@ -23,7 +23,7 @@ void even_out_replicas(Layout& layout);
 // PlanGoals::even_out it only reorders partitions that move anyway.
 void even_out_leaders(Layout& layout);
 
-// Reverts and reports each move for which find_hazard() finds one. The steps above avoid most of
+// Reverts and reports each move that has a hazard (hazards.h). The steps above avoid most of
 // these moves. No later step may change a partition's brokers or their order.
 void revert_hazardous_moves(Layout& layout, Obstacles& obstacles);
 

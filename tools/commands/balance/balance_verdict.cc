@@ -97,9 +97,17 @@ Status check_accepted(const BalanceReport& response) {
 
 Status check_not_blocked(const BalanceCommand& command, const BalanceReport& response) {
   const std::string blocked = balance_verdict::blocked_text(response, is_mandatory);
-  if (blocked.empty() || balance_verdict::stops_work(command)) return {};
-  return balance_verdict::failure("The command is in effect, but the work cannot finish yet. " +
-                                  blocked);
+  if (balance_verdict::stops_work(command)) return {};
+  const std::string unfinished = "The command is in effect, but the work cannot finish yet.";
+  if (!blocked.empty()) return balance_verdict::failure(unfinished + " " + blocked);
+  const bool balances =
+      command.action == BalanceAction::balance || command.action == BalanceAction::resume;
+  // Maintenance needs no move of the balancer.
+  const bool cannot_start = response.state == BalanceState::blocked &&
+                            response.progress.moves_left > 0 &&
+                            command.action != BalanceAction::maintenance;
+  if (!cannot_start && !(balances && response.awaits_store)) return {};
+  return balance_verdict::failure(balance_verdict::with_notes(unfinished, response));
 }
 
 std::optional<Result<std::string>> wait_verdict(const std::optional<BalanceCommand>& command,

@@ -12,7 +12,8 @@ namespace quokka {
 
 // For the response to a command with --execute: an error if the controller has rejected it.
 Status check_accepted(const BalanceReport& response);
-// For the same response without --wait: an error if moves that the cluster needs are blocked.
+// For the same response without --wait: an error if moves that the cluster needs are blocked, or if
+// the command waits for the object store or for the confirmation of a restore.
 Status check_not_blocked(const BalanceCommand& command, const BalanceReport& response);
 
 // nullopt while --wait must continue. Otherwise the sentence that announces the success, or the

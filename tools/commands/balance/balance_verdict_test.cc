@@ -87,5 +87,15 @@ TEST(BalanceVerdict, ACommandFailsIfItIsRejectedOrMandatoryMovesAreBlocked) {
   EXPECT_TRUE(check_not_blocked({BalanceAction::pause}, response));
 }
 
+TEST(BalanceVerdict, ACommandFailsIfItWaitsForTheStoreOrARestore) {
+  BalanceReport response{.controller = kFour, .state = BalanceState::working, .awaits_store = true};
+  response.progress.moves_left = 1;
+  EXPECT_FALSE(check_not_blocked({BalanceAction::balance}, response));
+  EXPECT_TRUE(check_not_blocked({BalanceAction::decommission}, response));
+  response.state = BalanceState::blocked;
+  EXPECT_FALSE(check_not_blocked({BalanceAction::decommission}, response));
+  EXPECT_TRUE(check_not_blocked({BalanceAction::maintenance}, response));
+}
+
 }  // namespace
 }  // namespace quokka::balance_verdict_test
