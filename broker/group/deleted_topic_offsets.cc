@@ -20,12 +20,17 @@ bool is_suspect(const ClusterView& view, const std::string& topic, const TopicId
   return known == nullptr || are_different_ids(committed_for, known->id);
 }
 
-bool confirms_deletion(const TopicZnode& znode, const OffsetRecord& record) {
+bool is_of_deleted_topic(const ClusterView& view, const TopicZnodes& znodes,
+                         const std::string& topic, const TopicId& committed_for,
+                         int64_t committed_ms) {
+  const auto found = znodes.find(topic);
+  if (found == znodes.end() || !is_suspect(view, topic, committed_for)) return false;
+  const TopicZnode& znode = found->second;
   if (!znode.exists) return true;
   // A znode that is older than the commit is the same topic with a new id. A controller assigns one
   // when a tool has rewritten the znode without its id.
-  return are_different_ids(record.topic_id, znode.id) &&
-         znode.created_ms + kClockSkewMaxMs >= record.commit_timestamp_ms;
+  return are_different_ids(committed_for, znode.id) &&
+         znode.created_ms + kClockSkewMaxMs >= committed_ms;
 }
 
 }  // namespace
@@ -89,7 +94,8 @@ void DeletedTopicOffsets::check() {
   if (had_obsolete) check_later();
   if (topics.empty()) return;
   is_checking_ = true;
-  resolve(std::move(topics), load_.bind([this](bool) { is_checking_ = false; }));
+  resolve(std::move(topics),
+          load_.bind([this](bool, const TopicZnodes&) { is_checking_ = false; }));
 }
 
 void DeletedTopicOffsets::check_later() {
@@ -115,14 +121,15 @@ std::set<std::string> DeletedTopicOffsets::suspect_topics(
   return topics;
 }
 
-void DeletedTopicOffsets::resolve(std::set<std::string> topics, Function<void(bool)> done) {
+void DeletedTopicOffsets::resolve(std::set<std::string> topics,
+                                  Function<void(bool, const TopicZnodes&)> done) {
   auto finish = [this, topics, ticket = load_.ticket(),
                  done = std::move(done)](const TopicZnodes& znodes) mutable {
-    if (!ticket.is_valid()) return done(false);
+    if (!ticket.is_valid()) return done(false, znodes);
     const bool is_known = mark_obsolete(topics, znodes);
     remove_obsolete();
     check_later();
-    done(is_known);
+    done(is_known, znodes);
   };
   read_(std::move(topics), [&loop = loop_, finish = std::move(finish)](TopicZnodes znodes) mutable {
     loop.post([then = std::move(finish), found = std::move(znodes)]() mutable { then(found); });
@@ -134,19 +141,35 @@ bool DeletedTopicOffsets::mark_obsolete(const std::set<std::string>& topics,
   // The view is taken after the read: it has the topic of every offset that was committed since.
   const ClusterViewPtr view = view_.get();
   const auto is_deleted = [&](const TopicPartition& partition, const OffsetRecord& record) {
-    const auto znode = znodes.find(partition.topic);
-    return znode != znodes.end() && is_suspect(*view, partition.topic, record.topic_id) &&
-           confirms_deletion(znode->second, record);
+    return is_of_deleted_topic(*view, znodes, partition.topic, record.topic_id,
+                               record.commit_timestamp_ms);
   };
   std::set<std::string> undecided;
   if (hold_.is_active())
     undecided = offsets_.topics_where(is_deleted);
   else
     offsets_.mark_obsolete(is_deleted);
-  // An offset of a topic that the view lacks is served as long as nothing more is known about it.
   return std::ranges::all_of(topics, [&](const std::string& topic) {
-    return (znodes.contains(topic) && !undecided.contains(topic)) || view->topic(topic) == nullptr;
+    const TopicView* known = view->topic(topic);
+    // An offset of a topic that the view lacks is served as long as nothing more is known about it.
+    if (known == nullptr) return true;
+    if (!undecided.contains(topic)) return znodes.contains(topic);
+    // Elections after a restore wait for all brokers. Until then, one of them may bring back the
+    // offset's topic, and a consumer that had reset its position would skip records.
+    const auto has_leader = [](const PartitionView& each) { return each.leader.value >= 0; };
+    return hold_.awaits_confirmation() && std::ranges::any_of(known->partitions, has_leader);
   });
+}
+
+void DeletedTopicOffsets::hide_replaced(std::vector<FetchedOffset>& fetched,
+                                        const TopicZnodes& znodes) const {
+  const ClusterViewPtr view = view_.get();
+  for (FetchedOffset& each : fetched) {
+    const std::string& topic = each.partition.topic;
+    if (each.committed_at && view->topic(topic) != nullptr &&
+        is_of_deleted_topic(*view, znodes, topic, each.topic_id, each.committed_at->ms))
+      each = {.partition = each.partition, .metadata = ""};
+  }
 }
 
 bool DeletedTopicOffsets::remove_obsolete() {

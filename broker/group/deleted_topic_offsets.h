@@ -7,7 +7,7 @@
 // written. GroupShard owns this object and calls it on the shard's loop.
 //
 // During a DeletionHold it writes no tombstones, and suspect offsets stay suspect, because their
-// topic may come back.
+// topic may come back. hide_replaced() keeps them from the consumers of a recreated topic.
 #pragma once
 
 #include <map>
@@ -45,7 +45,9 @@ class DeletedTopicOffsets {
   std::set<std::string> suspect_topics(const std::vector<FetchedOffset>& fetched) const;
   // Asks ZooKeeper about the topics and marks their obsolete offsets. `done` gets false if the
   // shard was unloaded meanwhile, or if it remains unknown whether a topic was recreated.
-  void resolve(std::set<std::string> topics, Function<void(bool)> done);
+  void resolve(std::set<std::string> topics, Function<void(bool, const TopicZnodes&)> done);
+  // Turns the offsets of recreated topics into "no offset". `znodes` is the result of resolve().
+  void hide_replaced(std::vector<FetchedOffset>& fetched, const TopicZnodes& znodes) const;
 
  private:
   void check();

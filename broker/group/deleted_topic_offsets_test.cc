@@ -118,7 +118,7 @@ TEST_F(DeletedTopicOffsetsTest, AnotherTopicIdCountsOnlyIfZookeeperHasANewerTopi
   put_in_view("t", kNew);
   EXPECT_EQ(offset_after_check(), 60) << "ZooKeeper is unavailable";
   std::optional<bool> is_known;
-  deleted_.resolve({"t"}, [&](bool known) { is_known = known; });
+  deleted_.resolve({"t"}, [&](bool known, const TopicZnodes&) { is_known = known; });
   loop_.run_ready();
   EXPECT_EQ(is_known, false);
   zookeeper_has(kOld, kCommittedAtMs);
@@ -144,15 +144,25 @@ TEST_F(DeletedTopicOffsetsTest, AnOffsetSurvivesIfItsTopicComesBackDuringAHold) 
   EXPECT_EQ(tombstones(), 0u);
 }
 
-TEST_F(DeletedTopicOffsetsTest, AnOffsetOfAnotherTopicIdIsUndecidedUntilTheHoldEnds) {
+TEST_F(DeletedTopicOffsetsTest, AnOffsetOfAnotherTopicIdIsHiddenButKeptUntilTheHoldEnds) {
   commit(60, kOld);
   hold_.set(DeletionHold::State::unconfirmed);
-  put_in_view("t", kNew);
-  zookeeper_has(kNew, kCommittedAtMs + 1);
-  std::optional<bool> is_known;
-  deleted_.resolve({"t"}, [&](bool known) { is_known = known; });
-  loop_.advance(Duration::seconds(100));
-  EXPECT_EQ(is_known, false);
+  const auto served_with = [&](TopicId id, BrokerId leader) {
+    put_in_view("t", id, leader);
+    zookeeper_has(id, kCommittedAtMs + 1);
+    std::optional<int64_t> served;
+    deleted_.resolve({"t"}, [&](bool is_known, const TopicZnodes& znodes) {
+      auto fetched = groups_.core.fetch_offsets("g", std::nullopt, false);
+      deleted_.hide_replaced(fetched, znodes);
+      if (is_known) served = fetched.at(0).offset;
+    });
+    loop_.advance(Duration::seconds(100));
+    return served;
+  };
+  EXPECT_EQ(served_with(kNew, BrokerId()), std::nullopt);
+  EXPECT_EQ(served_with(kNew, BrokerId(1)), -1);
+  EXPECT_EQ(served_with(kOld, BrokerId(1)), 60);
+  EXPECT_EQ(served_with(kNew, BrokerId(1)), -1);
   EXPECT_EQ(tombstones(), 0u);
   hold_.set(DeletionHold::State::released);
   loop_.advance(Duration::seconds(30));

@@ -132,9 +132,12 @@ void GroupShard::fetch_offsets(const OffsetsWanted& wanted, Function<void(Fetche
   auto fetched = core_.fetch_offsets(wanted.group, wanted.partitions, wanted.require_stable);
   std::set<std::string> suspect = deleted_topics_.suspect_topics(fetched);
   if (suspect.empty()) return answer_fetch(std::move(fetched), std::move(done));
-  deleted_topics_.resolve(std::move(suspect), [this, wanted, done = std::move(done)](bool is_known) mutable {
+  deleted_topics_.resolve(std::move(suspect), [this, wanted, done = std::move(done)](bool is_known, const TopicZnodes& znodes) mutable {
     if (!is_known) return done(Error{ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, "the offsets may belong to a deleted topic"});
-    answer_fetch(core_.fetch_offsets(wanted.group, wanted.partitions, wanted.require_stable), std::move(done));
+    auto current = core_.fetch_offsets(wanted.group, wanted.partitions, wanted.require_stable);
+    deleted_topics_.hide_replaced(current, znodes);
+    if (!wanted.partitions) std::erase_if(current, [](const FetchedOffset& each) { return !each.committed_at && each.error == ErrorCode::NONE; });
+    answer_fetch(std::move(current), std::move(done));
   });
 }
 
