@@ -10,7 +10,7 @@
 namespace quokka {
 namespace {
 
-// About a hundred times as long as it takes to list an entry.
+// A listing is reused for this long per entry, so that listing takes about 1% of the time.
 constexpr int64_t kListingKeptPerEntryUs = 300;
 constexpr int64_t kStrayNoteBytesMax = 4096;
 constexpr Duration kUnassignedLong = Duration::seconds(60);
@@ -30,7 +30,8 @@ Problem explain_stray(BrokerId self, const StrayFacts& stray) {
                       describe(stray.note.reason),
                       is_warning ? " It may hold the only copy of acknowledged records." : ""),
           fmt::format("Run `quokka stray --directory {}` on that broker's machine. It can copy the "
-                      "records into a topic (--copy-to), or delete them (--remove).",
+                      "records into a topic (--copy-to TOPIC --bootstrap-server BROKERS), or "
+                      "delete them (--remove).",
                       shell_quoted(stray.path))};
 }
 
@@ -62,7 +63,8 @@ StrayListing refresh_strays(Disk& disk, const std::string& log_directory, StrayL
     listed += std::ssize(*files);
     stray.bytes = 0;
     for (const DirectoryEntry& file : *files)
-      if (file.name.ends_with(".log")) *stray.bytes += file.size;
+      if (file.name.ends_with(".log") || file.name.ends_with(".log.swap"))
+        *stray.bytes += file.size;
   }
   return {std::move(strays), now + Duration::micros(kListingKeptPerEntryUs * listed)};
 }
@@ -79,7 +81,7 @@ Problems explain_strays(BrokerId self, std::vector<const StrayFacts*> strays) {
          fmt::format("Only {} of {} stray directories are listed. In all, {} may hold the only "
                      "copy of acknowledged records.",
                      kLeftoversListedMax, strays.size(), only_copies),
-         "Run `quokka stray --directory` for each name in log.dirs that ends in -stray."});
+         "Run `quokka stray --directory PATH` for each name in log.dirs that ends in -stray."});
   return problems;
 }
 
@@ -110,7 +112,8 @@ Problems explain_unassigned_logs(BrokerId self, const UnassignedLogs& logs,
     problems.push_back(
         {"unassigned-log", Severity::warning, brokers_text({self}), std::nullopt,
          fmt::format("Only {} of {} unassigned logs are listed.", kLeftoversListedMax, total),
-         "Compare kafka-log-dirs.sh --describe with kafka-topics.sh --describe."});
+         "Compare `kafka-log-dirs.sh --bootstrap-server BROKERS --describe` with `kafka-topics.sh "
+         "--bootstrap-server BROKERS --describe`."});
   return problems;
 }
 

@@ -40,6 +40,9 @@ TEST(StrayRecords, AreListedCopiedAcrossAFailureAndRemoved) {
   EXPECT_THAT(shell(copy + "missing --execute").output, HasSubstr("missing does not exist"));
   EXPECT_THAT(shell(copy + "small --partition 3").output, HasSubstr("small-3 does not exist"));
   EXPECT_THAT(shell_or_throw(copy + "small"), HasSubstr("append 50 records to small-0"));
+  admin.create_topic_and_wait("brief", 1, 1, {{"retention.ms", "60000"}});
+  EXPECT_THAT(shell(copy + "brief --execute").output, HasSubstr("Nothing was copied"));
+  shell_or_throw(copy + "brief --execute --force");
   const ShellResult failed = shell(copy + "small --execute");
   EXPECT_NE(failed.status, 0);
   EXPECT_THAT(failed.output, HasSubstr("--from-offset 30."));

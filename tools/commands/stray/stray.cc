@@ -30,6 +30,7 @@ ToolUsage usage() {
            {"from-offset", Argument::LONG, "Copy only the records from this offset on."},
            {"include-undecided", Argument::NONE,
             "Also copy the records of transactions whose commit or abort is not in the directory."},
+           {"force", Argument::NONE, "Copy although the plan warns of the topic's configs."},
            {"remove", Argument::NONE, "Delete the directory."},
            {"execute", Argument::NONE, "Copy or remove. Without it, only the plan is printed."}}};
 }
@@ -37,7 +38,7 @@ ToolUsage usage() {
 std::optional<std::string> mistake_in(const Options& options) {
   if (!options.has("directory")) return "--directory is required";
   if (auto conflict = options.conflict("remove", {"copy-to"})) return conflict;
-  for (const std::string name : {"partition", "from-offset", "include-undecided"})
+  for (const std::string name : {"partition", "from-offset", "include-undecided", "force"})
     if (options.has(name) && !options.has("copy-to")) return "--" + name + " needs --copy-to";
   for (const std::string name : {"partition", "from-offset"})
     if (options.number(name).value_or(0) < 0) return "--" + name + " must not be negative";
@@ -75,7 +76,7 @@ Result<StrayLog> scan_and_print(const StrayDirectory& directory, Offset from) {
   }
   std::cout << (may_be_only_copy(note.reason)
                     ? "This may be the only copy of acknowledged records.\n"
-                    : "No existing topic lacks these records.\n");
+                    : "These records belong to a deleted topic, and may exist nowhere else.\n");
   return log;
 }
 
@@ -98,6 +99,8 @@ Status copy_records(const Options& options, const StrayDirectory& directory,
   const bool includes_undecided = options.has("include-undecided");
   const StrayRecordCount count = log->selected(includes_undecided);
   if (count.records == 0) {
+    if (log->summary().undecided.records > 0)
+      return invalid_request("Nothing can be copied without --include-undecided.");
     std::cout << "\nThere are no records to copy.\n";
     return {};
   }
@@ -105,14 +108,21 @@ Status copy_records(const Options& options, const StrayDirectory& directory,
       "\nPlan: append {} records to {}, at new offsets. Records that it already has will appear "
       "twice.\n",
       count.records, partition.str());
-  for (const std::string& warning : stray_copy_warnings(*target, count, client.wall_now()))
-    std::cout << "WARNING: " << warning << "\n";
+  const auto warnings = stray_copy_warnings(*target, count, client.wall_now());
+  for (const std::string& warning : warnings) std::cout << "WARNING: " << warning << "\n";
   if (!should_execute(options)) return {};
+  // After a successful copy, an operator or a script will remove the directory.
+  if (!warnings.empty() && !options.has("force"))
+    return invalid_request(
+        "Nothing was copied because of the warnings. Change the topic's configs, choose another "
+        "topic, or add --force.");
   catch_interruptions();
   if (Status copied = copy_stray_records(client, *log, includes_undecided, *target); !copied)
     return copied;
   std::cout << fmt::format("Copied {} records to {}. The directory stays until you use --remove.\n",
                            count.records, partition.str());
+  if (const int64_t left = log->selected(true).records - count.records; left > 0)
+    warn(fmt::format("{} undecided records were not copied, and may have been committed.", left));
   return {};
 }
 

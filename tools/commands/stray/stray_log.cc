@@ -40,6 +40,11 @@ Error damaged_segment(const std::string& path, size_t position, std::string_view
 Status visit_stray_batches(const std::vector<std::string>& segments,
                            const std::function<Result<bool>(const BatchView&)>& visit) {
   for (const std::string& path : segments) {
+    if (path.ends_with(".swap"))
+      return invalid_request(path +
+                             " is from an interrupted compaction, and may have records that the "
+                             "other segments lack. Move it into a new directory whose name differs "
+                             "only in the ID, drop its suffix .swap, and copy both directories.");
     const Result<MappedFile> file = MappedFile::open(path);
     if (!file) return file.error();
     BatchCursor cursor(file->bytes());
@@ -76,7 +81,8 @@ Result<StrayDirectory> open_stray_directory(const std::string& path) {
   StrayDirectory directory{real, *partition, {}, {}};
   for (std::filesystem::directory_iterator at(real, failure), end; !failure && at != end;
        at.increment(failure))
-    if (at->path().extension() == ".log") directory.segments.push_back(at->path());
+    if (at->path().extension() == ".log" || at->path().string().ends_with(".log.swap"))
+      directory.segments.push_back(at->path());
   if (failure) return invalid_request("Cannot list " + directory.path + ": " + failure.message());
   std::ranges::sort(directory.segments);
   if (const Result<MappedFile> note = MappedFile::open(real / kStrayNoteFile))

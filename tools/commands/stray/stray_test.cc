@@ -97,6 +97,13 @@ TEST_F(StrayTest, ReportsDamageButAcceptsPreallocatedSpace) {
   EXPECT_EQ(stray_records({"--directory", path_, "--remove", "--execute"}), 0);
 }
 
+TEST_F(StrayTest, DoesNotOverlookTheSegmentOfAnInterruptedCompaction) {
+  segment_ += ".swap";
+  append_record();
+  ASSERT_FALSE(scan().ok());
+  EXPECT_THAT(scan().error().message, HasSubstr("interrupted compaction"));
+}
+
 TEST_F(StrayTest, FailsIfASegmentGrowsAfterTheScan) {
   append_record();
   const Result<StrayLog> log = scan();
