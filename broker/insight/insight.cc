@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/insight/group_placement.h"
+#include "broker/insight/worst_problems.h"
 #include "broker/peers/authentication_finding.h"
 #include "broker/subsystem/problem_gathering.h"
 #include "coord/causes/broker_causes.h"
@@ -24,12 +25,6 @@ constexpr Duration kProblemsKept = Duration::seconds(2);
 // ZooKeeper.
 constexpr Duration kTimesPatience = Duration::millis(400);
 constexpr size_t kTimesReadMax = 100;
-
-Problems the_worst_of(Problems problems) {
-  put_in_order(problems);
-  problems.resize(std::min(problems.size(), Insight::kProblemsMax));
-  return problems;
-}
 
 }  // namespace
 

@@ -30,7 +30,6 @@ namespace quokka {
 
 class Insight final : public Subsystem, public Explainer {
  public:
-  static constexpr size_t kProblemsMax = kReportedProblemsMax;  // the most severe come first
   // The timeout of requests to other brokers. It is short because a user is waiting.
   static constexpr Duration kPatience = Duration::millis(1500);
 

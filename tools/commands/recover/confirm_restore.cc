@@ -33,11 +33,13 @@ struct RestorePlan {
   std::optional<int32_t> generation;  // the latest one that a broker reports as unconfirmed
   Problems deletions, awaited;
   std::string gaps;  // explains why findings may be missing; empty if none are
+  bool has_offline_partitions = false;
 };
 
 bool hides_findings(const Problem& problem) {
   return problem.kind == "broker-silent" || problem.kind == "broker-suspected" ||
-         problem.kind == "authentication-fails" || problem.kind == "zookeeper-unreachable";
+         problem.kind == "authentication-fails" || problem.kind == "zookeeper-unreachable" ||
+         problem.kind == "disk-hangs" || problem.kind == "disk-failed";
 }
 
 Result<RestorePlan> read_plan(BlockingClient& client) {
@@ -51,6 +53,7 @@ Result<RestorePlan> read_plan(BlockingClient& client) {
   for (const Problem& each : report->problems) {
     if (each.kind == "restore-would-delete") plan.deletions.push_back(each);
     if (each.kind == "restore-awaits-brokers") plan.awaited.push_back(each);
+    if (each.kind == "offline") plan.has_offline_partitions = true;
     if (hides_findings(each)) plan.gaps += text_of(Problems{each}, client.wall_now());
     if (each.kind != "restore-unconfirmed") continue;
     // subject := "metadata generation " number
@@ -58,8 +61,10 @@ Result<RestorePlan> read_plan(BlockingClient& client) {
     if (!generation) return invalid_request("A broker reports a restore without its generation.");
     plan.generation = std::max(plan.generation, generation);
   }
-  if (report->problems.size() >= kReportedProblemsMax)
-    plan.gaps += "The cluster has more findings than a report can hold. Run `quokka explain`.\n";
+  // A full report keeps some findings of every kind, and reserves half of its room for deletions.
+  if (report->problems.size() >= kReportedProblemsMax &&
+      plan.deletions.size() >= kReportedProblemsMax / 2)
+    plan.gaps += "There are more pending deletions than a report can hold.\n";
   return plan;
 }
 
@@ -95,7 +100,7 @@ Status await_release(BlockingClient& client, bool accepts_gaps) {
   } while (client.now() < deadline);
   return Error{ErrorCode::REQUEST_TIMED_OUT,
                "The confirmation is stored, but not every broker has reported that it resumed "
-               "deletions. Run `quokka explain`."};
+               "deletions. Run `quokka explain --bootstrap-server BROKERS`."};
 }
 
 Status run(const Options& options, BlockingClient& client) {
@@ -117,6 +122,9 @@ Status run(const Options& options, BlockingClient& client) {
             << (plan->deletions.empty()
                     ? "No broker reports anything that the confirmation would delete.\n"
                     : "The confirmation would delete:\n" + text_of(plan->deletions, now))
+            << (plan->has_offline_partitions
+                    ? "The plan omits the remote records and the groups of offline partitions.\n"
+                    : "")
             << std::flush;
   const std::string caution =
       "More may be deleted than this plan shows. Start the missing brokers and fix the problems "

@@ -71,13 +71,21 @@ TEST(ConfirmRestore, ConfirmsTheReportedGenerationOnlyWithExecute) {
 }
 
 TEST(ConfirmRestore, NeedsForceWhileBrokersAreAwaitedOrSilent) {
-  for (const std::string kind : {"restore-awaits-brokers", "broker-silent"}) {
+  for (const std::string kind : {"restore-awaits-brokers", "broker-silent", "disk-hangs"}) {
     RestoredBrokers brokers({"restore-unconfirmed", kind});
     EXPECT_EQ(brokers.run({"--execute"}), 1);
     EXPECT_EQ(brokers.confirmed(), -1);
     EXPECT_EQ(brokers.run({"--execute", "--force"}), 0);
     EXPECT_EQ(brokers.confirmed(), 12);
   }
+}
+
+TEST(ConfirmRestore, AFullReportNeedsForceOnlyIfItMayLackDeletions) {
+  std::vector<std::string> kinds(1000, "offline");
+  kinds.back() = "restore-unconfirmed";
+  EXPECT_EQ(RestoredBrokers(kinds).run({"--execute"}), 0);
+  std::fill_n(kinds.begin(), 500, "restore-would-delete");
+  EXPECT_EQ(RestoredBrokers(kinds).run({"--execute"}), 1);
 }
 
 TEST(ConfirmRestore, HasNothingToConfirmOnlyIfAllBrokersReported) {
