@@ -50,6 +50,5 @@ std::string encode_partition_metadata(const PartitionMetadata& metadata);
 Result<PartitionMetadata> decode_partition_metadata(std::string_view text);
 
 inline constexpr char kCleanShutdownMark[] = ".kafka_cleanshutdown";
-inline constexpr std::string_view kCleanShutdownContent = R"({"version":0,"brokerEpoch":-1})";
 
 }  // namespace quokka

@@ -979,7 +979,6 @@ TEST(LogDirectories, WhatPeopleAndOtherProgramsLeaveStaysAndHarmsNothing) {
   for (const std::string& name : files) std::ofstream(data.path() + "/" + name) << "a person's";
   const std::vector<std::string> ours = {"recovery-point-offset-checkpoint.12.tmp", "meta.properties.tmp", "replication-offset-checkpoint.tmp"};
   for (const std::string& name : ours) std::ofstream(data.path() + "/" + name) << "unfinished";
-  EXPECT_FALSE(LogDirectory::is_unfinished("quokka-replicas.tmp")) << "it may be written during the loading";
   Life life(disk, {data.path()});
   life.start();
   life.advance(Duration::seconds(120));

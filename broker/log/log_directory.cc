@@ -140,7 +140,8 @@ bool LogDirectory::is_unfinished(std::string_view name) {
   if (name == DirectorySpace::kProbeFile) return true;
   if (!name.ends_with(".tmp")) return false;
   name.remove_suffix(4);
-  // A stamp may be in progress while the logs are loaded. The next write replaces a leftover.
+  // The broker may be storing its metadata stamp in this file while the logs are loaded. If a crash
+  // has left the temporary file, the next write replaces it.
   if (name == ReplicaFile::kName) return false;
   if (name == kCleanShutdownMark || name == "meta.properties" || name.starts_with("quokka-"))
     return true;

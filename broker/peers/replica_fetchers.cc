@@ -534,6 +534,7 @@ void ReplicaFetchers::Fetcher::append(const std::shared_ptr<const Answer<FetchRe
     on_disk_done(round);
   });
   loop_.run_disk_work(disk, [&loop = loop_, answer, appends = std::move(appends), then = std::move(then)]() mutable {
+    for (const Append& each : appends) each.partition->follower().prepare_append(each.sent_under, *each.data->records.bytes, each.data->high_watermark);
     for (Append& each : appends) {
       each.status = each.partition->follower().append_fetched(each.sent_under, *each.data->records.bytes, each.data->high_watermark,
                                                               each.data->log_start_offset, each.data->purged_end);

@@ -59,6 +59,20 @@ bool follows_outage(LeaderEpoch outage_epoch, const Log& log) {
 
 }  // namespace
 
+void sync_cleared_records(LogDirectories& directories,
+                          const std::vector<PartitionLogPtr>& were_recreated) {
+  std::vector<ReplicaKey> keys;
+  for (const PartitionLogPtr& log : were_recreated) {
+    StateLock lock(*log->mutex);
+    if (log->integrity != LogIntegrity::recreated) keys.push_back(replica_key(*log->log));
+  }
+  for (const DirectoryHealthPtr& health : directories.directories()) {
+    if (health->activity().condition != DiskCondition::responsive) continue;
+    for (const ReplicaKey& key : keys)
+      if (!directories.logs().directory_of(health).replicas().sync(key)) break;
+  }
+}
+
 PartitionFollower::PartitionFollower(const TopicPartition& name, const PartitionLogPtr& log,
                                      Follower* const& following, ParkedRequests& parked,
                                      LogDirectories& directories, Loop& clock)
@@ -105,6 +119,7 @@ void PartitionFollower::on_in_sync() {
     // A higher offset was learned from an earlier leader, whose records this log does not have.
     log.compaction().purged().limit_to(log.log_end());
   }
+  if (log_->integrity == LogIntegrity::recreated) was_recreated_ = true;
   if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
   directories_.upkeep().store_record_soon(log_);
   end_outdated_log();
@@ -123,9 +138,29 @@ void PartitionFollower::on_disk_recovered() {
   if (log_->integrity == LogIntegrity::intact) end_outdated_log();
 }
 
-Status PartitionFollower::store_if_recreated() {
-  if (log_->integrity != LogIntegrity::recreated) return {};
-  return directories_.upkeep().store_record(log_);
+Status PartitionFollower::store_integrity() {
+  if (log_->integrity == LogIntegrity::recreated) return directories_.upkeep().store_record(log_);
+  if (!was_recreated_) return {};
+  if (Status status = directories_.upkeep().store_record(log_); !status) return status;
+  sync_cleared_records(directories_, {log_});
+  was_recreated_ = false;
+  return {};
+}
+
+void PartitionFollower::prepare_append(LeaderEpoch sent_under, Bytes batches,
+                                       Offset leader_high_watermark) {
+  if (log_->integrity != LogIntegrity::recreated) return;
+  Offset last;
+  for (BatchCursor cursor(batches); const auto batch = cursor.next();) last = batch->last_offset();
+  if (last.value < leader_high_watermark.value - 1 || !check_batches(name_, batches)) return;
+  {
+    StateLock lock(*log_->mutex);
+    if (!check_epoch(sent_under)) return;
+    was_recreated_ = true;
+    LogIntegrity expected = LogIntegrity::recreated;
+    log_->integrity.compare_exchange_strong(expected, LogIntegrity::unverified);
+  }
+  directories_.upkeep().store_record_soon(log_);
 }
 
 Status PartitionFollower::refuse_if_hanging() const {
@@ -239,8 +274,9 @@ Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
                                          Offset leader_high_watermark, Offset leader_log_start,
                                          Offset leader_purged_end) {
   if (batches.empty()) return on_empty_fetch(sent_under, leader_high_watermark, leader_log_start);
+  prepare_append(sent_under, batches, leader_high_watermark);
   Status status = check_batches(name_, batches);
-  if (status) status = store_if_recreated();
+  if (status) status = store_integrity();
   if (status && leader_purged_end.value > 0 && guard_on("E6"))
     status = directories_.upkeep().record_purge(log_, leader_purged_end);
   if (!status) return status;
@@ -302,7 +338,7 @@ Status PartitionFollower::follow_log_start() {
   Log& log = *log_->log;
   const bool is_due = following_ && following_->due_log_start() > log.log_start() &&
                       !log.tiering().mark().is_disputed();
-  // The leader may not know that the config is old, and may have applied its retention.
+  // The leader may not have noticed a restore of ZooKeeper, and applied the backup's retention.
   has_held_log_start_ = is_due && keeps_everything();
   if (!is_due || has_held_log_start_) return {};
   return log.retention().raise_log_start(following_->due_log_start());
@@ -357,7 +393,7 @@ Status PartitionFollower::truncate_without_copy(LeaderEpoch sent_under, Truncati
         log_->integrity = LogIntegrity::recreated;
     }
   }
-  if (Status status = store_if_recreated(); !status) return status;
+  if (Status status = store_integrity(); !status) return status;
   {
     MutexLock lock(*log_->mutex);
     if (!following_ || (guard_on("H7 b") && !following_->accepts(sent_under)))
@@ -461,7 +497,7 @@ Status PartitionFollower::restart_after(LeaderEpoch sent_under, const RemotePref
     return discards ? Follower::Effects{std::nullopt, remote.end} : Follower::Effects();
   });
   if (!kept) return kept;
-  if (Status status = store_if_recreated(); !status) return status;
+  if (Status status = store_integrity(); !status) return status;
   const auto pending = log_->health()->activity().compound.begin();
   {
     MutexLock lock(*log_->mutex);

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/log/log_directories.h"
 #include "broker/replica/follower.h"
@@ -28,6 +29,12 @@ struct FetchFrom {
   bool has_no_epochs = false;
   SpaceLevel space = SpaceLevel::ample;  // see replica_level()
 };
+
+// Blocks until no log directory has these logs as recreated, except those logs that still are.
+// LogTable::expect_recreated has put their records into all directories. A timer repeats the write
+// for a directory that is slow or full.
+void sync_cleared_records(LogDirectories& directories,
+                          const std::vector<PartitionLogPtr>& were_recreated);
 
 // `sent_under` is the leader epoch of the fetch request. If the role has changed since then, a
 // method leaves the log unchanged and returns FENCED_LEADER_EPOCH.
@@ -50,6 +57,11 @@ class PartitionFollower {
   Offset log_end() const EXCLUDES(*log_->mutex);
   // True if the log reached the high watermark in the last response of any leader.
   bool has_caught_up() const { return has_caught_up_; }
+  // Clears `recreated` if `batches` reach the leader's high watermark: the next fetch can put this
+  // replica into the ISR, and elections must rely on its log from then on. append_fetched does this
+  // too, and waits for the disk. Call it first for a whole response, so that one write serves all.
+  void prepare_append(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark)
+      EXCLUDES(*log_->mutex);
   // Unless `batches` is empty, it may block and must run as disk work (Loop::run_disk_work).
   // Other errors: CORRUPT_MESSAGE, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR.
   Status append_fetched(LeaderEpoch sent_under, Bytes batches, Offset leader_high_watermark,
@@ -88,8 +100,8 @@ class PartitionFollower {
   Status restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) EXCLUDES(*log_->mutex);
 
  private:
-  // A recreated log must not change before its record is durable.
-  Status store_if_recreated() EXCLUDES(*log_->mutex);
+  // The log must not change before quokka-replicas shows whether it is recreated.
+  Status store_integrity() EXCLUDES(*log_->mutex);
   Status refuse_if_hanging() const;
   Status on_empty_fetch(LeaderEpoch sent_under, Offset leader_high_watermark,
                         Offset leader_log_start) EXCLUDES(*log_->mutex);
@@ -126,6 +138,7 @@ class PartitionFollower {
   Loop& clock_;
   std::atomic<bool> has_caught_up_{false};
   std::atomic<bool> has_held_log_start_{false};  // It changes under the lock.
+  std::atomic<bool> was_recreated_{false};       // The disk may still have the log as recreated.
   std::atomic<LeaderEpoch> outage_epoch_{LeaderEpoch()};
 
   Follower* const& following_ GUARDED_BY(*log_->mutex);

@@ -12,6 +12,7 @@ using testing::kPartition;
 using testing::kTwo;
 
 const std::string kTable = "/data/quokka-replicas", kMarker = "/data/.kafka_cleanshutdown";
+const std::string kKafkasMarker = R"({"version":0,"brokerEpoch":-1})";
 
 struct Broker : testing::ReplicasOnMemory {
   using ReplicasOnMemory::ReplicasOnMemory;
@@ -22,11 +23,12 @@ struct Broker : testing::ReplicasOnMemory {
     StateLock lock(*found->mutex);
     return found->record().purged_end;
   }
-  // Copies ten records from broker 2.
-  void follow(std::vector<BrokerId> isr, Offset leader_start = Offset(0)) {
+  // Copies ten records from broker 2. By default, that is not enough to catch up.
+  void follow(std::vector<BrokerId> isr, Offset leader_start = Offset(0),
+              Offset high_watermark = Offset(11)) {
     ASSERT_EQ(become(kTwo, 1, std::move(isr)), ErrorCode::NONE);
     ASSERT_TRUE(partition()->follower().append_fetched(
-        LeaderEpoch(1), testing::leader_batches(0, 10, 1), Offset(5), leader_start));
+        LeaderEpoch(1), testing::leader_batches(0, 10, 1), high_watermark, leader_start));
   }
   void write(const std::string& path, std::string_view text) {
     ASSERT_TRUE(disk.replace_file(path, bytes_of(text)));
@@ -174,6 +176,86 @@ TEST(RecordedFacts, AClearingIsDurableWhenTheRequestEnds) {
   broker.run();
 }
 
+TEST(RecordedFacts, ALogThatCanJoinTheIsrIsNotRecreatedAfterACrash) {
+  for (const int64_t high_watermark : {10, 11}) {
+    Broker broker({}, {"/a", "/b"});
+    // Each directory gets one log, and stores the records of both.
+    const PartitionRole role = Broker::role(kTwo, 1, {kTwo});
+    (void)broker.table->become(
+        {{kPartition, broker.topic_id, broker.registration, role},
+         {{kPartition.topic, PartitionIndex(1)}, broker.topic_id, broker.registration, role}});
+    ASSERT_TRUE(broker.partition()->follower().append_fetched(
+        LeaderEpoch(1), testing::leader_batches(0, 10, 1), Offset(high_watermark), Offset(0)));
+    broker.crashes_in(0, [] {});
+    EXPECT_EQ(broker.log()->integrity,
+              high_watermark == 10 ? LogIntegrity::unverified : LogIntegrity::recreated);
+  }
+}
+
+TEST(RecordedFacts, AFollowerAppendsNothingUntilItsClearingIsDurable) {
+  for (const bool has_joined : {false, true}) {
+    Broker broker;
+    broker.follow({kTwo});
+    PartitionFollower& follower = broker.partition()->follower();
+    broker.disk.set_fault([](const MemoryDisk::Operation& each) { return each.to == kTable; });
+    if (has_joined) follower.on_in_sync();
+    EXPECT_FALSE(follower.append_fetched(LeaderEpoch(1), testing::leader_batches(10, 1, 1),
+                                         Offset(10), Offset(0)));
+    EXPECT_EQ(broker.log_end(), Offset(10));
+    broker.run();
+  }
+}
+
+TEST(RecordedFacts, ALogInAnOfflineDirectoryIsNotRecordedAsRecreated) {
+  Broker broker({}, {"/data", "/failed"});
+  broker.directories->directories()[1]->fail("I/O error");
+  EXPECT_EQ(broker.become(kTwo, 1, {kTwo}), ErrorCode::KAFKA_STORAGE_ERROR);
+  broker.store({1});
+  EXPECT_TRUE(decode_replica_records(**broker.disk.read_file(kTable))->replicas.empty());
+}
+
+TEST(RecordedFacts, TheLoaderLeavesTheTemporaryFileOfAWriteInProgress) {
+  Broker broker;
+  broker.write(kTable + ".tmp", std::string(1000, 'x'));
+  broker.restart(false);
+  EXPECT_TRUE(*broker.disk.exists(kTable + ".tmp"));
+  broker.store({3});
+  EXPECT_EQ(broker.reopen()->stamp.count, 3);
+}
+
+TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
+  const auto is_kept = [](PartitionView state, int32_t epoch = 2, int64_t high_watermark = 10) {
+    LogConfig config;
+    config.min_insync_replicas = 2;
+    Broker broker(config);
+    broker.follow({kTwo}, Offset(0), Offset(high_watermark));
+    state.leader_epoch = LeaderEpoch(2);
+    if (state.replicas.empty()) state.replicas = {kOne, kTwo, testing::kThree};
+    EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(epoch), true, {}, state), ErrorCode::NONE);
+    return broker.strays() == 1;
+  };
+  const PartitionView alone{.leader = kTwo, .isr = {kTwo}};
+  EXPECT_TRUE(is_kept(alone));
+  EXPECT_TRUE(is_kept({.leader = kTwo, .isr = {kTwo, kOne}}));
+  EXPECT_TRUE(is_kept({.isr = {kTwo}, .replicas = {kTwo}}));
+  EXPECT_FALSE(is_kept(alone, -2)) << "the topic was deleted";
+  EXPECT_FALSE(is_kept(alone, 3)) << "the metadata is outdated";
+  EXPECT_FALSE(is_kept(alone, 2, 11)) << "the replica has never caught up";
+  EXPECT_FALSE(is_kept({.leader = kTwo, .isr = {kTwo, testing::kThree}}));
+  EXPECT_FALSE(is_kept({.leader = kTwo, .isr = {kTwo}, .replicas = {kTwo, kOne}}));
+}
+
+TEST(RecordedFacts, AnOfflineLogOfAnotherTopicMayBeTheOnlyCopyAfterARestore) {
+  Broker broker;
+  const std::string path = "/data/" + kPartition.str();
+  ASSERT_TRUE(broker.disk.make_directories(path));
+  broker.directories->logs().add_offline(
+      {kPartition, {path}, "damaged", broker.config, PartitionMetadata{TopicId{8, 9}, -1}});
+  broker.directories->deletion_hold().set(DeletionHold::State::unconfirmed);
+  EXPECT_EQ(broker.become(kTwo, 1, {kTwo}), ErrorCode::NONE);
+  EXPECT_EQ(broker.stray_reasons(), std::multiset{StrayReason::removed_after_restore});
+}
+
 TEST(RecordedFacts, TheRecordFollowsALogThatAnOperatorHasMoved) {
   for (const bool has_crashed : {false, true}) {
     Broker broker({}, {"/a", "/b"});
@@ -250,7 +332,7 @@ TEST(RecordedFacts, ARunOfAnotherProgramOutdatesTheRecords) {
     broker.directories->close();
     broker.write(kTable, encode_replica_records({{}, {{{kPartition, broker.topic_id}, record}}}));
     EXPECT_TRUE(broker.disk.remove(kMarker));
-    if (ends_cleanly) broker.write(kMarker, kCleanShutdownContent);
+    if (ends_cleanly) broker.write(kMarker, kKafkasMarker);
     broker.restart(false);
     return broker.log()->integrity.load();
   };
@@ -270,7 +352,7 @@ std::map<std::string, std::string> stop_as_old_release(Broker& broker) {
   broker.directories->close();
   EXPECT_TRUE(broker.disk.remove(kTable));
   const std::map<std::string, std::string> files{
-      {kMarker, std::string(kCleanShutdownContent)},
+      {kMarker, kKafkasMarker},
       {"/data/quokka-start-count", "4\n"},
       {"/data/quokka-intact-offset-checkpoint", "0\n1\n" + kPartition.topic + " 0 10\n"},
       {"/data/quokka-purged-offset-checkpoint", "0\n1\n" + kPartition.topic + " 0 3\n"},
@@ -311,7 +393,7 @@ TEST(RecordedFacts, AFullDiskPostponesTheMigration) {
 TEST(RecordedFacts, AReplicaDeletesNothingDuringAnUnconfirmedRestore) {
   Broker broker;
   broker.directories->deletion_hold().set(DeletionHold::State::unconfirmed);
-  broker.follow({kTwo}, Offset(4));
+  broker.follow({kTwo}, Offset(4), Offset(5));
   PartitionFollower& follower = broker.partition()->follower();
   EXPECT_EQ(follower.fetch_from()->log_start, Offset(0));
   ASSERT_TRUE(follower.truncate_diverging(LeaderEpoch(1), {LeaderEpoch(1), Offset(8)}));

@@ -15,32 +15,51 @@
 namespace quokka {
 
 namespace {
+// Returns true if the partition has no leader, or if the log may be one of the min.insync.replicas copies of a committed record. Kafka's controller
+// removes such a replica when a reassignment is cancelled. So does ours under a Kafka leader, because the partition has no ELR then.
+bool is_still_needed(const PartitionLogPtr& log, const PartitionView& state, BrokerId self, int64_t min_insync_replicas) {
+  if (state.leader == kNoLeader) return true;
+  if (log && log->integrity == LogIntegrity::recreated) return false;  // It has never caught up.
+  const auto others = [self](const std::vector<BrokerId>& ids) -> int64_t { return std::ssize(ids) - std::ranges::count(ids, self); };
+  return others(state.isr) + others(state.eligibility.eligible) < std::min(min_insync_replicas, others(state.replicas));
+}
+
 // Returns the reason to keep the log of a removed replica, if there is one. A log that is not loaded (nullptr) may have any records.
-std::optional<StrayReason> reason_to_keep(const PartitionLogPtr& log, std::optional<LeaderEpoch> outage, const DeletionHold& hold) {
+std::optional<StrayReason> reason_to_keep(const PartitionLogPtr& log, std::optional<LeaderEpoch> outage, const DeletionHold& hold,
+                                          bool is_needed = false) {
   if (log) {
     StateLock lock(*log->mutex);
     if (log->log->log_end() == log->log->log_start()) return std::nullopt;
     if (outage && *outage <= log->log->epochs().latest()) outage.reset();
   }
   if (hold.is_active()) return StrayReason::removed_after_restore;
-  return outage ? std::optional(StrayReason::removed_after_outage) : std::nullopt;
+  return outage || is_needed ? std::optional(StrayReason::removed_after_outage) : std::nullopt;
 }
 
-// A controller on a restored ZooKeeper can name a topic that the log's topic has replaced.
+// Makes room for another topic of the same name. After a restore of ZooKeeper, the log may belong to the newer of the two topics.
+Status set_aside_other_topic(LogDirectories& directories, const TopicPartition& name) {
+  const std::optional<StrayReason> reason = reason_to_keep(directories.logs().find(name), std::nullopt, directories.deletion_hold());
+  const Result<std::string> path = directories.logs().set_aside(name, reason.value_or(StrayReason::topic_replaced));
+  return path ? Status() : path.error();
+}
+
+// If a topic was deleted and created again after a backup of ZooKeeper, the controller names the deleted one after the restore.
 bool has_records_of_newer_topic(const PartitionLogPtr& log, const ReplicaTable::RoleChange& change) {
   StateLock lock(*log->mutex);
   const std::optional<PartitionMetadata>& topic = log->log->topic().metadata();
   return topic && change.topic_created >= 0 && topic->topic_created > change.topic_created && log->log->log_end() > log->log->log_start();
 }
 
-// Returns the replicas that are out of sync and may get a new log.
-std::set<ReplicaKey> logs_to_recreate(const LogTable& logs, const std::vector<ReplicaTable::RoleChange>& changes, BrokerId self) {
+// Returns the replicas that are out of sync and may get a new log. A replica whose log may be in an offline directory gets none.
+std::set<ReplicaKey> logs_to_recreate(LogDirectories& directories, const std::vector<ReplicaTable::RoleChange>& changes, BrokerId self) {
+  const LogTable& logs = directories.logs();
   std::set<ReplicaKey> keys;
   for (const ReplicaTable::RoleChange& change : changes) {
     const PartitionRole& role = change.role;
     if (std::ranges::count(role.replicas, self) == 0 || (role.leader.value >= 0 && std::ranges::count(role.isr, self) > 0)) continue;
     std::optional<PartitionMetadata> topic = logs.offline_topic(change.partition);
     const PartitionLogPtr log = logs.find(change.partition);
+    if (!log && !role.is_new && directories.any_offline()) continue;
     if (log) {
       StateLock lock(*log->mutex);
       topic = log->log->topic().metadata();
@@ -53,21 +72,6 @@ std::set<ReplicaKey> logs_to_recreate(const LogTable& logs, const std::vector<Re
 
 void note_if_recreated(PartitionLogPtr log, std::vector<PartitionLogPtr>& recreated) {
   if (log && log->integrity == LogIntegrity::recreated) recreated.push_back(std::move(log));
-}
-
-// A replica that has joined the ISR acknowledges records, so it must not come back from a crash as recreated. Other directories may still have its
-// record from LogTable::expect_recreated. The first write of a directory covers all logs, and a timer repeats one that fails or is skipped.
-void sync_cleared_records(LogDirectories& directories, const std::vector<PartitionLogPtr>& were_recreated) {
-  std::vector<ReplicaKey> keys;
-  for (const PartitionLogPtr& log : were_recreated) {
-    StateLock lock(*log->mutex);
-    if (log->integrity != LogIntegrity::recreated) keys.push_back(replica_key(*log->log));
-  }
-  for (const DirectoryHealthPtr& health : directories.directories()) {
-    if (health->activity().condition != DiskCondition::responsive) continue;
-    for (const ReplicaKey& key : keys)
-      if (!directories.logs().directory_of(health).replicas().sync(key)) break;
-  }
 }
 
 // Any flush may store the new topic id, so the log adopts it only when its record is durable under that id.
@@ -250,17 +254,13 @@ Status ReplicaTable::resolve_other_id(const RoleChange& change, const PartitionL
              old_id, change.topic_id.str());
     return {};
   }
-  // After a restore, the log may belong to the newer of the two topics.
-  const StrayReason reason = reason_to_keep(log, std::nullopt, surroundings_.directories.deletion_hold()).value_or(StrayReason::topic_replaced);
-  const Result<std::string> path = surroundings_.directories.logs().set_aside(change.partition, reason);
-  return path ? Status() : path.error();
+  return set_aside_other_topic(surroundings_.directories, change.partition);
 }
 
 Status ReplicaTable::resolve_offline_log(const RoleChange& change, const Error& damage) {
   if (is_same_topic(change, surroundings_.directories.logs().offline_topic(change.partition)))
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, damage.message};
-  const Result<std::string> path = surroundings_.directories.logs().set_aside(change.partition, StrayReason::topic_replaced);
-  return path ? Status() : path.error();
+  return set_aside_other_topic(surroundings_.directories, change.partition);
 }
 
 bool ReplicaTable::is_late(const RoleChange& change) const {
@@ -412,12 +412,14 @@ void ReplicaTable::on_disk_recovered() {
   // A simulation must be able to repeat the order.
   std::ranges::sort(partitions, {}, [](const PartitionPtr& each) { return std::tie(each->name().topic, each->name().partition); });
   for (const PartitionPtr& partition : partitions) partition->follower().on_disk_recovered();
-  for (const auto& [name, removal] : std::exchange(postponed_removals_, {})) (void)stop(name, removal.leader_epoch, true, removal.outage_while_away);
+  for (const auto& [name, removal] : std::exchange(postponed_removals_, {}))
+    (void)stop(name, removal.leader_epoch, true, removal.outage_while_away, removal.state);
 }
 
 // A removal precedes any later role, as it would have without the hang. It can therefore never hit a log that is in use again.
 void ReplicaTable::finish_postponed_removal(const TopicPartition& name) {
-  if (const auto node = postponed_removals_.extract(name)) (void)stop(name, node.mapped().leader_epoch, true, node.mapped().outage_while_away);
+  if (const auto node = postponed_removals_.extract(name))
+    (void)stop(name, node.mapped().leader_epoch, true, node.mapped().outage_while_away, node.mapped().state);
 }
 
 void ReplicaTable::prepare_logs(const std::vector<RoleChange>& changes) {
@@ -436,7 +438,7 @@ void ReplicaTable::prepare_logs(const std::vector<RoleChange>& changes) {
 std::vector<ErrorCode> ReplicaTable::become(const std::vector<RoleChange>& changes) {
   for (const RoleChange& change : changes) finish_postponed_removal(change.partition);
   LogTable& logs = surroundings_.directories.logs();
-  logs.expect_recreated(logs_to_recreate(logs, changes, surroundings_.self));
+  logs.expect_recreated(logs_to_recreate(surroundings_.directories, changes, surroundings_.self));
   prepare_logs(changes);
   std::vector<ErrorCode> errors;
   errors.reserve(changes.size());
@@ -467,7 +469,8 @@ void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
   surroundings_.control_news.publish();
 }
 
-ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log, std::optional<LeaderEpoch> outage_while_away) {
+ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoch, bool remove_log, std::optional<LeaderEpoch> outage_while_away,
+                             const std::optional<PartitionView>& state) {
   if (is_offline(name)) {
     // Without an offline directory, the log is damaged or was never created.
     const bool may_be_on_failed_disk = surroundings_.directories.any_offline() && !surroundings_.directories.logs().is_offline(name);
@@ -489,7 +492,7 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   if (!remove_log) return ErrorCode::NONE;
   if (is_on_hung_disk(surroundings_.directories.logs(), name)) {
     log_warn_every(Duration::seconds(1), "Postponing the deletion of the log of {} until its log directory responds again", name);
-    postponed_removals_.insert_or_assign(name, Removal{leader_epoch, outage_while_away});
+    postponed_removals_.insert_or_assign(name, Removal{leader_epoch, outage_while_away, state});
     return ErrorCode::KAFKA_STORAGE_ERROR;
   }
   postponed_removals_.erase(name);
@@ -497,7 +500,11 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   if (!surroundings_.directories.logs().find(name) && !surroundings_.directories.logs().is_offline(name)) return ErrorCode::NONE;
   LogTable& logs = surroundings_.directories.logs();
   if (leader_epoch.value < 0) outage_while_away.reset();  // The whole topic was deleted.
-  const std::optional<StrayReason> reason = reason_to_keep(logs.find(name), outage_while_away, surroundings_.directories.deletion_hold());
+  const PartitionLogPtr log = logs.find(name);
+  // Metadata from before the end of a reassignment may lack the new replicas in the ISR.
+  const bool has_state = leader_epoch.value >= 0 && state && state->leader_epoch >= leader_epoch;
+  const bool is_needed = has_state && is_still_needed(log, *state, surroundings_.self, config_of_(name.topic)->min_insync_replicas);
+  const std::optional<StrayReason> reason = reason_to_keep(log, outage_while_away, surroundings_.directories.deletion_hold(), is_needed);
   return reason ? logs.set_aside(name, *reason).code() : logs.remove(name).code();
 }
 

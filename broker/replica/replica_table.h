@@ -81,9 +81,11 @@ class ReplicaTable {
   void on_states(const std::vector<TopicView>& topics);
   // StopReplica. `leader_epoch` -1 is none given, -2 that of a topic which is deleted or gone. Errors: FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR.
   // `outage_while_away` is the partition's outage epoch if the replica was removed while this broker was down. If that outage followed the log's last
-  // record, the log may be the only copy of some records, so it is set aside instead. So is any log with records during an unconfirmed restore.
+  // record, the log may be the only copy of some records, so it is set aside instead. So is any log with records during an unconfirmed restore,
+  // or if `state`, from this broker's metadata, has no leader or fewer than min.insync.replicas other replicas with all committed records.
   // On a disk that hangs, the replica stops, the removal of its log is postponed, and the result is KAFKA_STORAGE_ERROR.
-  ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log, std::optional<LeaderEpoch> outage_while_away = std::nullopt);
+  ErrorCode stop(const TopicPartition& partition, LeaderEpoch leader_epoch, bool remove_log, std::optional<LeaderEpoch> outage_while_away = std::nullopt,
+                 const std::optional<PartitionView>& state = std::nullopt);
   // Returns true if a StopReplica that names a topic id does not mean the log that this broker has: the log belongs to another topic, or has records
   // from after the removal in `leader_epoch`. A recorded removal can be that old, for example in a restored ZooKeeper.
   bool has_other_log(const TopicPartition& partition, const TopicId& topic_id, LeaderEpoch leader_epoch) const;
@@ -150,7 +152,7 @@ class ReplicaTable {
   ErrorCode become_one(const RoleChange& change);
   ErrorCode apply_role(const PartitionPtr& partition, const RoleChange& change);
   void postpone_role(Partition& partition, const RoleChange& change);
-  // The removal stays postponed if its disk still hangs.
+  // Removes the log if a StopReplica could not, because its log directory hung. If the directory still hangs, the removal is postponed again.
   void finish_postponed_removal(const TopicPartition& name);
   void discard_postponed_role(const TopicPartition& name);
   // The leader epoch of the replica's latest role, which may be postponed.
@@ -169,6 +171,7 @@ class ReplicaTable {
   struct Removal {
     LeaderEpoch leader_epoch;
     std::optional<LeaderEpoch> outage_while_away;
+    std::optional<PartitionView> state;
   };
   // Control requests own these two maps. They have at most one entry for each log.
   std::map<TopicPartition, RoleChange> postponed_roles_;
