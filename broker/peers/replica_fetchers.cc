@@ -450,6 +450,9 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
   wake();
 }
 
+// Every release that has heartbeats also reports purged records. A leader that has just left the metadata is not suspected.
+static bool reports_purges(const ClusterView& view, BrokerId leader) { return !view.is_live(leader) || view.broker(leader)->has_heartbeats; }
+
 void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed& followed, const Response& data, AppendsByDisk& appends) {
   changed_.insert(name);
   if (followed.appending) return;
@@ -512,6 +515,8 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
   }
   if (records.empty())
     return on_appended(name, followed, data, followed.partition->follower().append_fetched(sent_under, {}, data.high_watermark, data.log_start_offset));
+  if (!reports_purges(*ports_.view.get(), source_) && followed.partition->follower().may_have_missed_purge(records, data.high_watermark))
+    return truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.copy_again(epoch); });
   followed.appending = true;
   const void* const disk = followed.partition->log()->queue_append();
   auto of_disk = std::ranges::find(appends, disk, &AppendsByDisk::value_type::first);

@@ -760,5 +760,37 @@ TEST_F(ResizedFetchersTest, WhatIsFollowedOrNotMeanwhileStaysSo) {
   EXPECT_EQ(being_fetched(), followed);
 }
 
+TEST_F(ReplicaFetchersTest, AFollowerThatMissedACompactionOfKafkaCopiesTheLogAgainOnce) {
+  LogConfig config;
+  config.cleanup_compact = true;
+  broker_.set_config(config);
+  follow(1);
+  const auto end_after = [&](int64_t offset, int64_t high_watermark) {
+    leader_.expect<FetchRequest>();
+    answer({{.records = leader_batches(offset, 1, 1), .high_watermark = high_watermark}});
+    return broker_.log_end().value;
+  };
+  EXPECT_EQ(end_after(0, 3), 1);
+  EXPECT_EQ(end_after(2, 3), 3) << "the first copy has gaps";
+  EXPECT_EQ(end_after(4, 3), 5) << "the replica may be in the ISR";
+  EXPECT_EQ(end_after(5, 10), 6) << "there is no gap";
+  know_leader(true, true);
+  EXPECT_EQ(end_after(7, 10), 8) << "this leader would report a purge";
+  know_leader(true, false);
+  EXPECT_EQ(end_after(9, 10), 0);
+  EXPECT_EQ(broker_.strays(), 1u);
+  EXPECT_EQ(end_after(9, 10), 10);
+  EXPECT_EQ(end_after(11, 20), 12);
+}
+
+TEST_F(ReplicaFetchersTest, RecreatedLogsThatCatchUpInOneResponseShareOneWrite) {
+  follow(1, {0, 1, 2});  // Partitions 0 and 2 are in /data.
+  const auto writes = [&] { return std::ranges::count(broker_.disk.operations(), "/data/quokka-replicas", &MemoryDisk::Operation::to); };
+  const auto before = writes();
+  ASSERT_EQ(wished(leader_.expect<FetchRequest>()).size(), 3u);
+  answer({{.index = 0, .records = leader_batches(0, 1, 1)}, {.index = 2, .records = leader_batches(0, 1, 1)}});
+  EXPECT_EQ(writes(), before + 1);
+}
+
 }  // namespace
 }  // namespace quokka::replica_fetchers_test

@@ -207,6 +207,28 @@ bool PartitionFollower::begin_before_the_end(Bytes batches) const {
   return first && first->base_offset() < end && first->last_offset() >= end;
 }
 
+bool PartitionFollower::may_have_missed_purge(Bytes batches, Offset leader_high_watermark) const {
+  Offset next;
+  {
+    StateLock lock(*log_->mutex);
+    const Log& log = *log_->log;
+    next = log.log_end();
+    // A new copy meets gaps everywhere. A log below the high watermark is outside the ISR.
+    const bool is_new_copy = log_->integrity == LogIntegrity::recreated || !outdated_log_.empty() ||
+                             next == log.log_start();
+    if (!log.config()->cleanup_compact || is_new_copy || next >= leader_high_watermark)
+      return false;
+  }
+  for (BatchCursor cursor(batches); const auto batch = cursor.next();) {
+    const Offset end(batch->last_offset().value + 1);
+    // Message formats 0 and 1 have no record count.
+    if (batch->records_count() >= 0 && batch->records_count() < end - next)
+      return check_batches(name_, batches).ok() && has_room_for_copy();
+    next = end;
+  }
+  return false;
+}
+
 Result<Offset> PartitionFollower::batch_base(Offset offset) const {
   std::optional<ReadPlan> plan;
   {
@@ -473,7 +495,7 @@ Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
   log_warn(
       "Replicating {} again from its start: the log ends at offset {}, and the leader's compaction "
       "may have removed later tombstones or transaction markers. This happens when a replica is "
-      "away for longer than delete.retention.ms",
+      "away for longer than delete.retention.ms, or misses a compaction in a cluster with Kafka",
       name_, log_end());
   if (Status kept = keep_outdated_log(sent_under); !kept) return kept;
   return truncate_without_copy(sent_under, [&](const Follower&, const Log&) {

@@ -70,6 +70,11 @@ class PartitionFollower {
   // True if the first batch begins before the log end offset and reaches beyond it. Such batches
   // go to append_around_the_end.
   bool begin_before_the_end(Bytes batches) const EXCLUDES(*log_->mutex);
+  // For a leader that does not report purged records, such as Kafka. True if its compaction has
+  // removed records that this log has not copied, which may have been tombstones or transaction
+  // markers. That is only a suspicion, so it is false unless copy_again can keep the old records.
+  bool may_have_missed_purge(Bytes batches, Offset leader_high_watermark) const
+      EXCLUDES(*log_->mutex);
 
   // Pool. Takes PartitionRole::outage_epoch, before the partition takes the role.
   void set_outage_epoch(LeaderEpoch epoch) { outage_epoch_ = epoch; }
