@@ -146,7 +146,7 @@ Result<std::unique_ptr<DirectoryLock>> PosixDisk::lock(const std::string& path) 
   // A full disk has no room for .lock. Only the directory is locked then, and renew() creates the file later.
   const bool can_wait = is_locked && (errno == ENOSPC || errno == EDQUOT);
   if (file.get() < 0 && !can_wait) return lock_error(path, "cannot lock", errno);
-  // Some network file systems have no locks on directories: .lock has to do.
+  // Some network file systems have no locks on directories, so only the file .lock is locked there.
   std::string place = is_locked ? place_of(directory.get()) : std::string();
   return std::unique_ptr<DirectoryLock>(std::make_unique<PosixLock>(path, std::move(file), std::move(directory), std::move(place)));
 }

@@ -13,6 +13,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/replica/replica_table.h"
 #include "broker/txn/transaction_coordinator.h"
+#include "coord/view/cluster_view.h"
 #include "protocol/messages/stop_replica.h"
 
 namespace quokka {
@@ -26,6 +27,7 @@ struct Parts {
   TransactionCoordinator& transactions;
   ShareCoordinator& shares;
   ControlRequests& control;
+  ViewHolder& view;
 };
 
 struct Stop {
@@ -67,6 +69,7 @@ std::vector<DirectoryHealthPtr> directories_of_removals(const LogTable& logs, co
 
 void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, ErrorCode fence) {
   const std::vector<Stop> stops = stops_of(request);
+  const ClusterViewPtr view = parts.view.get();
   StopReplicaResponse response;
   response.error_code = fence;
   std::vector<StopReplicaResponse::StopReplicaPartitionError> errors;
@@ -78,7 +81,8 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
       // Only a repeated removal has a topic id. The controller of an earlier release may have elected after an outage in any epoch.
       std::optional<LeaderEpoch> outage_while_away;
       if (!stop.topic_id.is_zero()) outage_while_away = stop.outage_epoch.value >= 0 ? stop.outage_epoch : stop.leader_epoch;
-      error = parts.replicas.stop(name, stop.leader_epoch, stop.remove, outage_while_away);
+      const PartitionView* state = view->partition(name);
+      error = parts.replicas.stop(name, stop.leader_epoch, stop.remove, outage_while_away, state ? std::optional(*state) : std::nullopt);
       // The replica has also stopped if only the removal of its log has failed.
       const bool has_stopped = error != ErrorCode::FENCED_LEADER_EPOCH;
       if (has_stopped) tell_coordinators_of_stop(parts.groups, parts.transactions, stop.topic, stop.partition, stop.leader_epoch);
@@ -91,8 +95,8 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
 }
 
 void handle(CallPtr call, Decoded<StopReplicaRequest> decoded, ReplicaTable& replicas, GroupCoordinator& groups, TransactionCoordinator& transactions,
-            ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories) {
-  const Parts parts{replicas, groups, transactions, shares, control};
+            ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories, ViewHolder& view) {
+  const Parts parts{replicas, groups, transactions, shares, control, view};
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller, decoded.request.controller_id,
                            std::ranges::any_of(stops_of(decoded.request), &Stop::remove)};
   parts.control.begin(fence, [parts, &directories, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {

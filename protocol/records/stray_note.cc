@@ -19,7 +19,7 @@ constexpr std::array<StrayReasonText, 9> kStrayReasons{{
     {"tail-after-outage", "the leader that was elected after an outage lacked these records"},
     {"outdated-copy", "the compacted log was outdated, and was replicated again from its start"},
     {"topic-replaced", "the topic was deleted and created again"},
-    {"removed-after-outage", "the replica was moved away after an outage that it had missed"},
+    {"removed-after-outage", "the replica was moved away during or after an outage of replicas"},
     {"removed-after-restore", "the replica was removed before a ZooKeeper restore was confirmed"},
     {"tail-after-restore", "the leader lacked these records after a ZooKeeper restore"},
     {"mirror-diverged", "the source of the mirror lacked these records"},

@@ -19,7 +19,7 @@ enum class StrayReason {
   tail_after_outage,      // The leader that was elected after an outage lacked these records.
   outdated_copy,          // A compacted log is being replicated again from its start.
   topic_replaced,         // The topic was deleted and created again.
-  removed_after_outage,   // The replica was moved away after an outage that it had missed.
+  removed_after_outage,   // The replica was moved away during or after an outage of replicas.
   removed_after_restore,  // The replica was removed while a restore of ZooKeeper was unconfirmed.
   tail_after_restore,     // A follower discarded these records during an unconfirmed restore.
   mirror_diverged,        // An operator truncated a mirror that differed from its source.
