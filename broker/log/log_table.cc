@@ -557,16 +557,22 @@ Status LogTable::rename_marked(LogPlace& place, const TopicPartition& partition,
 Result<LogTable::Paths> LogTable::copy_away(const TopicPartition& partition, Offset from) {
   const PartitionLogPtr log = find(partition);
   if (!log) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "there is no log of " + partition.str()};
-  const std::string path =
-      log->health()->path() + "/" +
-      marked_directory_name(log->partition, draw_unique(), DirectoryName::Kind::stray);
+  const auto path_as = [directory = log->health()->path(), &partition,
+                        unique = draw_unique()](DirectoryName::Kind kind) {
+    return directory + "/" + marked_directory_name(partition, unique, kind);
+  };
+  // An operator must not take a partial copy for the whole. The next start removes a leftover.
+  const std::string partial = path_as(DirectoryName::Kind::deleted),
+                    path = path_as(DirectoryName::Kind::stray);
   if (log->health()->space().level() == SpaceLevel::critical)
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, "log directory " + log->health()->path() +
                                                      " has no room for a copy of the records"};
-  const Status copied = copy_records(disk_, log, from, path);
+  Status copied = copy_records(disk_, log, from, partial);
+  if (copied) copied = disk_.rename(partial, path);
+  if (copied) copied = disk_.sync_directory(parent_directory(path));
   if (copied) return Paths{path};
   // The caller retries, and a partial copy from every attempt would fill the disk.
-  (void)disk_.remove_tree(path);
+  for (const std::string& each : {partial, path}) (void)disk_.remove_tree(each);
   return copied.error();
 }
 

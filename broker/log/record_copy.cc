@@ -78,9 +78,7 @@ Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const s
   }
   if (file)
     if (const Status synced = file->sync(); !synced) return synced.error();
-  for (const std::string& directory : {path, parent_directory(path)})
-    if (const Status synced = disk.sync_directory(directory); !synced) return synced.error();
-  return {};
+  return disk.sync_directory(path);
 }
 
 }  // namespace quokka
