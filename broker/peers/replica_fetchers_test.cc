@@ -763,6 +763,8 @@ TEST_F(ResizedFetchersTest, WhatIsFollowedOrNotMeanwhileStaysSo) {
 TEST_F(ReplicaFetchersTest, AFollowerThatMissedACompactionOfKafkaCopiesTheLogAgainOnce) {
   LogConfig config;
   config.cleanup_compact = true;
+  const LogConfig with_young_records = config;
+  config.delete_retention_ms = 0;
   broker_.set_config(config);
   follow(1);
   const auto end_after = [&](int64_t offset, int64_t high_watermark) {
@@ -777,7 +779,10 @@ TEST_F(ReplicaFetchersTest, AFollowerThatMissedACompactionOfKafkaCopiesTheLogAga
   know_leader(true, true);
   EXPECT_EQ(end_after(7, 10), 8) << "this leader would report a purge";
   know_leader(true, false);
-  EXPECT_EQ(end_after(9, 10), 0);
+  broker_.set_config(with_young_records);
+  EXPECT_EQ(end_after(9, 20), 10) << "no tombstone can have expired";
+  broker_.set_config(config);
+  EXPECT_EQ(end_after(11, 20), 0);
   EXPECT_EQ(broker_.strays(), 1u);
   EXPECT_EQ(end_after(9, 10), 10);
   EXPECT_EQ(end_after(11, 20), 12);

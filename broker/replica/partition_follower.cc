@@ -218,6 +218,10 @@ bool PartitionFollower::may_have_missed_purge(Bytes batches, Offset leader_high_
                              next == log.log_start();
     if (!log.config()->cleanup_compact || is_new_copy || next >= leader_high_watermark)
       return false;
+    // Whatever follows a recent record is too young to be purged, so a restart needs no new copy.
+    if (log.local().active().largest_timestamp() >
+        std::max<int64_t>(0, clock_.wall_now().ms - log.config()->delete_retention_ms))
+      return false;
   }
   for (BatchCursor cursor(batches); const auto batch = cursor.next();) {
     const Offset end(batch->last_offset().value + 1);
@@ -495,7 +499,7 @@ Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
   log_warn(
       "Replicating {} again from its start: the log ends at offset {}, and the leader's compaction "
       "may have removed later tombstones or transaction markers. This happens when a replica is "
-      "away for longer than delete.retention.ms, or misses a compaction in a cluster with Kafka",
+      "away for longer than delete.retention.ms",
       name_, log_end());
   if (Status kept = keep_outdated_log(sent_under); !kept) return kept;
   return truncate_without_copy(sent_under, [&](const Follower&, const Log&) {
