@@ -7,6 +7,7 @@
 #include "protocol/messages/leader_and_isr.h"
 #include "protocol/messages/stop_replica.h"
 #include "protocol/messages/update_metadata.h"
+#include "protocol/records/batch_builder.h"
 
 namespace quokka {
 namespace {
@@ -136,7 +137,9 @@ TEST_F(ControlRequestsTest, ALeaderCommitsOnlyWhenTheControllersStampIsStored) {
   cluster_.loop.advance(Duration::seconds(1));
   ASSERT_TRUE(call.outcome().body) << "a slow disk does not block the controller";
   const PartitionPtr partition = broker_->replicas->find("t", PartitionIndex(0));
-  ASSERT_TRUE(append_one(*partition, {testing::to_append(testing::batch_of({})), partition->leader_epoch()}).ok());
+  BatchBuilder batch(BatchFields{});
+  batch.add(1, bytes_of("key"), bytes_of("value"));
+  ASSERT_TRUE(append_one(*partition, {BatchToAppend(batch.build(), 1), partition->leader_epoch()}).ok());
   partition->on_tick();
   EXPECT_EQ(partition->state().high_watermark, Offset(0));
   broker_->restore_guard.writes.at(0)();

@@ -5,6 +5,7 @@
 #include "broker/recovery/pending_deletions.h"
 #include "broker/recovery/stored_logs.h"
 #include "broker/replica/replica_table.h"
+#include "coord/recovery/generation.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
@@ -95,6 +96,13 @@ void RecoverySubsystem::watch_control_requests() {
 }
 
 void RecoverySubsystem::tick() {
+  if (hold_.has_unconfirmed_report() && !hold_.awaits_confirmation() && session_ != nullptr &&
+      session_->is_connected())
+    hold_deletions(*session_, hold_.reported_generation(), [](const Status& status) {
+      if (!status)
+        log_error_every(Duration::seconds(30), "Cannot record the restore of ZooKeeper: {}",
+                        status.error().message);
+    });
   if (context_.view().get()->revision() != stamped_view_) on_change();
 }
 
@@ -180,9 +188,10 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
   if (is_held && !hold_.awaits_confirmation())
     log_error(
         "ZooKeeper was restored from a backup, or has lost data. Nothing is deleted until you "
-        "have checked the configs and run `quokka confirm-restore`");
+        "have checked the configs and run `quokka confirm-restore --bootstrap-server BROKERS`");
   if (!is_held && hold_.awaits_confirmation())
     log_info("The restore of ZooKeeper is confirmed, so deletions resume");
+  hold_.set_confirmed_generation(generation_.number - (generation_.is_confirmed ? 0 : 1));
   hold_.set(is_held ? DeletionHold::State::unconfirmed : DeletionHold::State::released);
   if (is_ahead || generation_.awaits(self))
     return recover(is_ahead, is_stamp_lost ? now[0].stat.mzxid : -1);
@@ -308,8 +317,8 @@ Problems RecoverySubsystem::restore_problems() const {
        "ZooKeeper was restored from a backup, or has lost data. Its configs may be outdated, so "
        "retention and compaction are paused, and no replicas, offsets or share state are deleted.",
        "Repeat the changes of configs, ACLs, quotas and credentials that the backup lacks. Then "
-       "run "
-       "`quokka confirm-restore --bootstrap-server BROKERS`, which shows what would be deleted."}};
+       "run `quokka confirm-restore --bootstrap-server BROKERS`, which shows what would be "
+       "deleted."}};
   if (const std::vector<BrokerId> awaited = generation_.awaited(); !awaited.empty())
     found.push_back(
         {"restore-awaits-brokers", Severity::error, subject, std::nullopt,

@@ -5,14 +5,32 @@
 #include "protocol/base/log.h"
 
 namespace quokka {
+namespace {
+
+// Follows the rule of TopicConfigs, for which the mtime of the brokers' defaults counts only then.
+bool inherits_retention(const StoredZnode& topic, const StoredZnode& defaults,
+                        const RetentionRecord& recorded) {
+  const auto has = [](const StoredZnode& znode, const std::string& key) {
+    const auto config = znodes::parse_config(znode.path, znode.data.value_or(""));
+    return config && config->contains(key);
+  };
+  return !has(topic, "retention.ms") ||
+         (!has(topic, "retention.bytes") &&
+          (recorded.bytes >= 0 || has(defaults, "log.retention.bytes")));
+}
+
+}  // namespace
 
 void report_if_config_is_lost(ZookeeperSession& zookeeper, Scope& scope, DeletionHold& hold,
                               const std::string& topic, const RetentionRecord& recorded) {
   const auto compare = [&hold, topic, recorded](const Result<StoredZnodes>& configs) {
     // A topic without a config znode is being deleted.
     if (!configs || !configs->front().exists) return;
-    for (const StoredZnode& config : *configs)
-      if (config.stat.mtime_ms >= recorded.changed_ms) return;
+    const StoredZnode &own = configs->front(), &defaults = configs->back();
+    if (own.stat.mtime_ms >= recorded.changed_ms) return;
+    if (defaults.stat.mtime_ms >= recorded.changed_ms &&
+        inherits_retention(own, defaults, recorded))
+      return;
     log_warn_every_for(topic, Duration::seconds(600),
                        "ZooKeeper has lost a config of the tiered topic {}, with retention.ms={} "
                        "and retention.bytes={}",

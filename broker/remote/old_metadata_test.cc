@@ -136,12 +136,14 @@ TEST_F(OldMetadataTest, OnlyAConfigThatZookeeperHasLostActivatesTheHold) {
   const int64_t written_ms = a.on.loop.wall_now().ms;
   for (const char* path : {"/config", "/config/brokers", "/config/topics", "/config/topics/t"})
     zookeeper.put(path, "");
+  zookeeper.put("/config/topics/own", R"({"version":1,"config":{"retention.ms":"1"}})");
   EXPECT_FALSE(is_lost("t", written_ms)) << "the broker's notification lags";
   EXPECT_FALSE(is_lost("deleted", written_ms));
   EXPECT_TRUE(is_lost("t", written_ms + 1));
   EXPECT_FALSE(is_lost("t", written_ms + 1, 1)) << "the restore is confirmed";
   zookeeper.put("/config/brokers/<default>", "");
   EXPECT_FALSE(is_lost("t", written_ms + 1));
+  EXPECT_TRUE(is_lost("own", written_ms + 1)) << "the defaults do not apply";
 }
 
 TEST_F(OldMetadataTest, AMarkWithoutAGenerationIsIntact) {

@@ -77,6 +77,17 @@ void mark_generation_applied(ZookeeperSession& session, int32_t generation) {
   set_generation_flag(session, generation, &znodes::Generation::is_applied, [](const Status&) {});
 }
 
+void hold_deletions(ZookeeperSession& session, int32_t lost, Function<void(Status)> done) {
+  const auto begin = [lost](const StoredZnode& now) -> Result<ZnodeWrite> {
+    Result<znodes::Generation> stored = znodes::parse_generation(now.data.value_or(""));
+    if (!stored) return stored.error();
+    if (stored->number > lost || !stored->is_confirmed) return ZnodeWrite();
+    const znodes::Generation next{lost + 1, {}, {}, stored->is_applied, false};
+    return ZnodeWrite{.ops = {now.put(znodes::encode(next))}};
+  };
+  compare_and_set(session, std::string(znodes::kGeneration), begin, std::move(done));
+}
+
 void confirm_restore(ZookeeperSession& session, int32_t generation, Function<void(Status)> done) {
   auto confirm = [&session, generation, done = std::move(done)](const Status& status) mutable {
     if (!status) return done(status);

@@ -11,6 +11,10 @@ namespace quokka {
 // the next controller only compares the logs once more.
 void mark_generation_applied(ZookeeperSession& session, int32_t generation);
 
+// Begins a generation above `lost` that only holds deletions, unless there is one. It is for a
+// witness of lost configs that knows nothing about partition states.
+void hold_deletions(ZookeeperSession& session, int32_t lost, Function<void(Status)> done);
+
 // Allows deletions again. Partitions that only the awaited brokers can have become offline ones,
 // because clients cannot use a topic with gaps in its partition numbers.
 // Fails if the cluster is in another generation than the operator has seen.

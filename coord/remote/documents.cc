@@ -165,7 +165,7 @@ Manifest read_manifest_fields(JsonReader& in, const JsonValue& root) {
       in.integer(root, "config_changed_ms", 0, INT64_MAX, 0),
       in.integer(root, "retention_ms", -1, INT64_MAX, -1),
       in.integer(root, "retention_bytes", -1, INT64_MAX, -1),
-      static_cast<int32_t>(in.integer(root, "config_generation", 0, INT32_MAX - 1, 0))};
+      static_cast<int32_t>(in.integer(root, "config_generation", 0, INT32_MAX / 4, 0))};
   manifest.copied_from = in.string(root, "copied_from", "");
   check_manifest(in, manifest);
   return manifest;

@@ -39,7 +39,8 @@ struct RestorePlan {
 bool hides_findings(const Problem& problem) {
   return problem.kind == "broker-silent" || problem.kind == "broker-suspected" ||
          problem.kind == "authentication-fails" || problem.kind == "zookeeper-unreachable" ||
-         problem.kind == "disk-hangs" || problem.kind == "disk-failed";
+         problem.kind == "disk-hangs" || problem.kind == "disk-failed" ||
+         problem.kind == "remote-store-unavailable";
 }
 
 Result<RestorePlan> read_plan(BlockingClient& client) {
