@@ -17,12 +17,15 @@ bool has_verdict(const DirectoryHealthPtr& directory) { return directory->activi
 
 }  // namespace
 
-ErrorCode ControlRequests::check_fence(const ControlFence& fence) const {
+ErrorCode ControlRequests::check_fence(const ControlFence& fence) {
   if (fence.kraft) return ErrorCode::STALE_CONTROLLER_EPOCH;  // no migration is under way here
   if (guard_on("H32 f") && fence.broker_epoch.value != -1 && fence.broker_epoch.value < ports_.broker_epoch.load())
     return ErrorCode::STALE_BROKER_EPOCH;
   if (guard_on("H31 a") && fence.controller_epoch < newest_epoch_) return ErrorCode::STALE_CONTROLLER_EPOCH;
-  return fence.deletes_logs && !ports_.guard.may_obey(fence.controller_epoch) ? kMustRetry : ErrorCode::NONE;
+  if (fence.term == 0 || fence.term == newest_term_) return ErrorCode::NONE;
+  if (!ports_.guard.may_obey(fence.controller_epoch)) return kMustRetry;
+  newest_term_ = fence.term;
+  return ErrorCode::NONE;
 }
 
 // On the queue again, with what ZooKeeper says. A server of it may be a little behind.

@@ -25,7 +25,7 @@ struct ControlFence {
   BrokerEpoch broker_epoch;
   bool kraft = false;
   BrokerId controller{};
-  bool deletes_logs = false;
+  int64_t term = 0;  // of the TermStamp, which only LeaderAndIsr has
 };
 
 class ControlRequests {
@@ -43,7 +43,7 @@ class ControlRequests {
   // Any thread. `work` runs on the pool, one after another, with NONE, STALE_BROKER_EPOCH or STALE_CONTROLLER_EPOCH, and calls `done` in the end. A
   // controller epoch that ZooKeeper knows is remembered. One that it does not know, or not yet, counts for this request only.
   void begin(const ControlFence& fence, Function<void(ErrorCode error, Task done)> work);
-  // `work` gets this error for a new controller, or for the deletion of a log, unless RestoreGuard::may_obey(). It must then call ask_to_retry(), which
+  // `work` also gets this error for a new controller, unless RestoreGuard::may_obey(). It must then call ask_to_retry(), which
   // closes the connection, because controllers do not repeat a request that has a response.
   static constexpr ErrorCode kMustRetry = ErrorCode::BROKER_NOT_AVAILABLE;
   static void ask_to_retry(Call& call, Task done);
@@ -65,12 +65,14 @@ class ControlRequests {
 
  private:
   void await_verdicts(std::vector<DirectoryHealthPtr> slow, Task then);
-  ErrorCode check_fence(const ControlFence& fence) const;
+  ErrorCode check_fence(const ControlFence& fence);
   ErrorCode admit(const ControlFence& fence, ZkOutcome outcome, const ZnodeData& data);
 
   const Ports ports_;
   ControllerEpoch newest_epoch_;
-  BrokerId newest_controller_;  // A restored ZooKeeper can give the same epoch to another broker.
+  // A restored ZooKeeper can hand out the same epoch again.
+  BrokerId newest_controller_;
+  int64_t newest_term_ = 0;
   std::atomic<int64_t> coordinator_blocked_us_{INT64_MIN};
 };
 

@@ -94,29 +94,25 @@ TEST_F(ControlRequestsTest, H31RequestsOfAnEarlierControllerAreRefused) {
   EXPECT_FALSE(has_replica());
 }
 
-TEST_F(ControlRequestsTest, NewControllersAndDeletionsWaitUntilTheBrokerHasCheckedZookeeper) {
+TEST_F(ControlRequestsTest, ANewControllerWaitsUntilTheBrokerHasCheckedZookeeper) {
   ASSERT_EQ(lead(5, 50, 3).partition, ErrorCode::NONE);
   broker_->restore_guard.obeys = false;
   EXPECT_EQ(lead(5, 50, 4).partition, ErrorCode::NONE) << "a failover by the known controller goes on";
-  const auto is_closed = [&](int32_t controller, int32_t epoch, bool deletes) {
-    const std::vector<StopReplicaRequest::StopReplicaTopicState::StopReplicaPartitionState> partitions{{PartitionIndex(0), LeaderEpoch(9), deletes}};
-    const std::vector<StopReplicaRequest::StopReplicaTopicState> topics{{"t", partitions}};
-    StopReplicaRequest request;
+  const auto is_closed = [&](int32_t controller, int32_t epoch, int64_t term) {
+    LeaderAndIsrRequest request;
     request.controller_id = BrokerId(controller);
     request.controller_epoch = ControllerEpoch(epoch);
-    request.topic_states = topics;
-    CallUnderTest call(cluster_.loop, request, 4);
-    handle_stop_replica(*broker_->services, call.take());
+    request.term = term;
+    CallUnderTest call(cluster_.loop, request, 7);
+    handle_leader_and_isr(*broker_->services, call.take());
     cluster_.loop.run_ready();
     return call.outcome().closed.has_value();
   };
-  EXPECT_TRUE(is_closed(0, 5, true));
-  EXPECT_TRUE(is_closed(2, 5, false));
-  EXPECT_TRUE(is_closed(0, 6, false));
-  ASSERT_TRUE(has_replica());
+  EXPECT_TRUE(is_closed(2, 5, 0));
+  EXPECT_TRUE(is_closed(0, 6, 0));
+  EXPECT_TRUE(is_closed(0, 5, 77));
   broker_->restore_guard.obeys = true;
-  EXPECT_FALSE(is_closed(0, 5, true));
-  EXPECT_FALSE(has_replica());
+  EXPECT_FALSE(is_closed(0, 5, 77));
 }
 
 TEST_F(ControlRequestsTest, ALeaderCommitsOnlyWhenTheControllersStampIsStored) {

@@ -271,7 +271,8 @@ void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIden
             Loop& coordination, ConfigStore& configs, TopicConfigs& topic_configs, TransactionCoordinator& transactions,
             ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories, const StoreAccessTracker& store) {
   const Parts parts{identity, replicas, groups, coordination, configs, topic_configs, control.pool(), transactions, shares, control, directories, store};
-  const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller, decoded.request.controller_id};
+  const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller, decoded.request.controller_id,
+                           decoded.request.term};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     if (error == ControlRequests::kMustRetry) return ControlRequests::ask_to_retry(*call, std::move(done));
     std::set<std::string> unknown;

@@ -97,8 +97,7 @@ void run(const Parts& parts, CallPtr call, const StopReplicaRequest& request, Er
 void handle(CallPtr call, Decoded<StopReplicaRequest> decoded, ReplicaTable& replicas, GroupCoordinator& groups, TransactionCoordinator& transactions,
             ShareCoordinator& shares, ControlRequests& control, LogDirectories& directories, ViewHolder& view) {
   const Parts parts{replicas, groups, transactions, shares, control, view};
-  const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller, decoded.request.controller_id,
-                           std::ranges::any_of(stops_of(decoded.request), &Stop::remove)};
+  const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller, decoded.request.controller_id};
   parts.control.begin(fence, [parts, &directories, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
     if (error == ControlRequests::kMustRetry) return ControlRequests::ask_to_retry(*call, std::move(done));
     std::vector<DirectoryHealthPtr> affected;

@@ -9,7 +9,7 @@
 namespace quokka {
 
 // Pool. Copies the records at and above `from` into `path`, a directory that does not exist yet.
-// The copy is durable when this returns successfully. The log must not be truncated during the
+// The caller must fsync the parent directory. The log must not be truncated during the
 // call.
 Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const std::string& path);
 

@@ -450,7 +450,7 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
   wake();
 }
 
-// Every release that has heartbeats also reports purged records. A leader that has just left the metadata is not suspected.
+// Every release that has heartbeats also reports purged records. A leader that is missing from the metadata is assumed to report them.
 static bool reports_purges(const ClusterView& view, BrokerId leader) { return !view.is_live(leader) || view.broker(leader)->has_heartbeats; }
 
 void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed& followed, const Response& data, AppendsByDisk& appends) {

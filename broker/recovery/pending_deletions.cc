@@ -120,7 +120,8 @@ Problems pending_remote_deletions(const std::map<std::string, ExpiredRecords>& t
 Problems pending_group_deletions(const std::map<std::string, std::string>& groups, BrokerId self) {
   const std::string advice =
       "If a topic is missing, first start the brokers that have its logs. If it has another id "
-      "now, consumers do not get its old offsets, and start at auto.offset.reset. Offsets expire "
+      "now, consumers do not get its old offsets, and start at auto.offset.reset. Their first "
+      "commit replaces those. Offsets expire "
       "after offsets.retention.minutes.";
   Problems found;
   std::vector<std::string> others;

@@ -20,6 +20,10 @@ constexpr Duration kStampPauseMin = Duration::millis(100),
                    kStampPausePerBroker = Duration::millis(10);
 constexpr Duration kRecoveryRetry = Duration::seconds(1), kLastStampTimeout = Duration::seconds(1);
 
+bool may_take_records(const DirectoryHealthPtr& directory) {
+  return !directory->offline() && directory->space().level() == SpaceLevel::ample;
+}
+
 class PostingWaiter final : public FetchWaiter {
  public:
   PostingWaiter(Loop& loop, std::function<void()> task) : loop_(loop), task_(std::move(task)) {}
@@ -73,13 +77,20 @@ void RecoverySubsystem::prepare_producer_ids(Function<void(Status)> done) {
 // A late response of an earlier controller must not replace the stamp of its successor.
 void RecoverySubsystem::store(const TermStamp& stamp, Task done) {
   if (session_ == nullptr || durable_term_.covers(stamp)) return done();
-  if (!stamp_.term.covers(stamp) && stamp.epoch() >= stamp_.term.epoch()) stamp_.term = stamp;
-  context_.services().get<LogDirectories>().store_stamp(
-      stamp_, scope_.bind([this, stored = stamp_.term,
-                           done = std::move(done)](const Status& status) mutable {
-        if (status) durable_term_ = stored;
-        done();
-      }));
+  if (!stamp_.term.covers(stamp) && stamp.epoch() >= stamp_.term.epoch()) {
+    stamp_.term = stamp;
+    must_compare_ = must_compare_ || context_.loop().now() < doubts_terms_until_;
+  }
+  auto& directories = context_.services().get<LogDirectories>();
+  auto written = [this, &directories, stored = stamp_.term,
+                  done = std::move(done)](const Status& status) mutable {
+    if (status) durable_term_ = stored;
+    if (status || std::ranges::none_of(directories.directories(), may_take_records)) return done();
+    scope_.call_after(kStampPauseMin, [this, stored, done = std::move(done)]() mutable {
+      store(stored, std::move(done));
+    });
+  };
+  directories.store_stamp(stamp_, scope_.bind(std::move(written)));
 }
 
 void RecoverySubsystem::start() {
@@ -117,6 +128,7 @@ void RecoverySubsystem::on_session(SessionEvent event) {
   ended_term_ = {};
   if (event != SessionEvent::established && event != SessionEvent::reconnected) return;
   must_skip_producer_ids_ = true;
+  doubts_terms_until_ = context_.loop().now() + Duration::millis(session_->session_timeout_ms());
   if (!hold_.is_active()) hold_.set(DeletionHold::State::checking);
   must_compare_ = true;
   begin_round();
@@ -171,16 +183,21 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
                                 bool has_recovered) {
   const int64_t count = number_in<int64_t>(now[0].data.value_or("")).value_or(0);
   const bool has_stamp = !stamp_.peers.empty();
-  const bool is_stamp_lost =
-      has_stamp &&
-      (count < stamp_.count || znodes::lacks_term_stamp(now[2].data.value_or(""), term));
-  if (has_recovered || !is_stamp_lost) untrusted_until_ = ended_term_;
+  const BrokerId self = context_.self();
   const Result<znodes::Generation> generation = znodes::parse_generation(now[1].data.value_or(""));
+  // A recovery repairs the count, but cannot repair the term stamp.
+  const bool has_just_reported = generation && generation->number > stamp_.generation &&
+                                 generation->reported.contains(self) &&
+                                 generation->ahead.contains(self);
+  const bool is_term_lost =
+      !has_just_reported && znodes::lacks_term_stamp(now[2].data.value_or(""), term);
+  const bool is_stamp_lost = has_stamp && (count < stamp_.count || is_term_lost);
+  if (has_recovered || !is_stamp_lost) untrusted_until_ = ended_term_;
   if (!generation) return end_round(generation.error());
   generation_ = *generation;
   // No other broker knew of this one, or one of its disks was offline when it reported.
-  const BrokerId self = context_.self();
-  bool was_overlooked = generation_.reported.contains(self) ? has_stamp : !generation_.is_confirmed;
+  const bool collects_logs = !generation_.is_confirmed && !generation_.members.empty();
+  bool was_overlooked = generation_.reported.contains(self) ? has_stamp : collects_logs;
   if (generation_.awaits(self)) was_overlooked = generation_.ahead.contains(self);
   was_overlooked = was_overlooked && started_ && generation_.number > stamp_.generation;
   const bool is_ahead = !has_recovered && (was_overlooked || is_stamp_lost);
@@ -254,7 +271,7 @@ void RecoverySubsystem::raise_stamp() {
     stamp_znode_.stat.version = stamp_znode_.exists ? stamp_znode_.stat.version + 1 : 0;
     stamp_znode_.exists = true;
     ++stamp_.count;
-    if (stamp_.term == term) stamp_.term = {};
+    if (stamp_.term == term && !must_compare_) stamp_.term = {};
     stamp_.peers.insert(context_.self());
     stamp_.generation = std::max(stamp_.generation, generation_.number);
     context_.services().get<LogDirectories>().store_stamp(

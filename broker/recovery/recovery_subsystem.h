@@ -65,6 +65,8 @@ class RecoverySubsystem final : public Subsystem, public RestoreGuard, private Z
   TermStamp durable_term_;
   ControllerEpoch ended_term_;  // by a recovery on the current connection
   std::atomic<ControllerEpoch> untrusted_until_{ControllerEpoch(INT32_MAX)};
+  // A controller of a lost history can go on sending its requests until its session has expired.
+  MonoTime doubts_terms_until_;
   bool must_skip_producer_ids_ = false;
   StoredZnode stamp_znode_;
   znodes::Generation generation_;

@@ -7,7 +7,7 @@
 namespace quokka {
 namespace {
 
-// Follows the rule of TopicConfigs, for which the mtime of the brokers' defaults counts only then.
+// As in TopicConfigs, the mtime of the defaults counts only if the topic inherits a retention.
 bool inherits_retention(const StoredZnode& topic, const StoredZnode& defaults,
                         const RetentionRecord& recorded) {
   const auto has = [](const StoredZnode& znode, const std::string& key) {

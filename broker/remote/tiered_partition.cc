@@ -28,7 +28,8 @@ TieredPartition::TieredPartition(TierContext& context, PartitionPtr partition)
 TieredPartition::Upkeep TieredPartition::keep_up(bool is_store_usable) {
   Upkeep upkeep = serve_role(is_store_usable);
   const TierFacts facts = PartitionTier(*partition_).facts();
-  if (facts.conflict == ConfigConflict::shorter_retention && context_.look_for_config)
+  if (facts.conflict == ConfigConflict::shorter_retention &&
+      facts.record.changed_ms != TierRecord::kDisputed && context_.look_for_config)
     context_.look_for_config(partition_->name().topic, retention_record(facts.record));
   return upkeep;
 }

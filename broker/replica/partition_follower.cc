@@ -219,16 +219,21 @@ bool PartitionFollower::may_have_missed_purge(Bytes batches, Offset leader_high_
     if (!log.config()->cleanup_compact || is_new_copy || next >= leader_high_watermark)
       return false;
     // Whatever follows a recent record is too young to be purged, so a restart needs no new copy.
-    if (log.local().active().largest_timestamp() >
-        std::max<int64_t>(0, clock_.wall_now().ms - log.config()->delete_retention_ms))
+    const int64_t newest = log.local().active().largest_timestamp();
+    if (newest > 0 && std::abs(clock_.wall_now().ms - newest) < log.config()->delete_retention_ms)
       return false;
   }
   for (BatchCursor cursor(batches); const auto batch = cursor.next();) {
     const Offset end(batch->last_offset().value + 1);
     // Message formats 0 and 1 have no record count.
-    if (batch->records_count() >= 0 && batch->records_count() < end - next)
-      return check_batches(name_, batches).ok() && has_room_for_copy();
-    next = end;
+    const int64_t offsets = end - std::exchange(next, end);
+    if (batch->records_count() < 0 || batch->records_count() >= offsets) continue;
+    if (has_room_for_copy()) return check_batches(name_, batches).ok();
+    log_warn_every(Duration::seconds(60),
+                   "{} may have missed tombstones or transaction markers, but the disk has no room "
+                   "for a new copy. Move this replica to another broker",
+                   name_);
+    break;
   }
   return false;
 }

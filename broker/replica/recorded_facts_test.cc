@@ -240,7 +240,7 @@ TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
   EXPECT_TRUE(is_kept({.isr = {kTwo}, .replicas = {kTwo}}));
   EXPECT_FALSE(is_kept(alone, -2)) << "the topic was deleted";
   EXPECT_FALSE(is_kept(alone, 3)) << "the metadata is outdated";
-  EXPECT_FALSE(is_kept(alone, 2, 11)) << "the replica has never caught up";
+  EXPECT_TRUE(is_kept(alone, 2, 11)) << "after damage, a complete log counts as recreated too";
   EXPECT_FALSE(is_kept({.leader = kTwo, .isr = {kTwo, testing::kThree}}));
   EXPECT_FALSE(is_kept({.leader = kTwo, .isr = {kTwo}, .replicas = {kTwo, kOne}}));
 }

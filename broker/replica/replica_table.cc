@@ -17,9 +17,8 @@ namespace quokka {
 namespace {
 // Returns true if the partition has no leader, or if the log may be one of the min.insync.replicas copies of a committed record. Kafka's controller
 // removes such a replica when a reassignment is cancelled. So does ours under a Kafka leader, because the partition has no ELR then.
-bool is_still_needed(const PartitionLogPtr& log, const PartitionView& state, BrokerId self, int64_t min_insync_replicas) {
+bool is_still_needed(const PartitionView& state, BrokerId self, int64_t min_insync_replicas) {
   if (state.leader == kNoLeader) return true;
-  if (log && log->integrity == LogIntegrity::recreated) return false;  // It has never caught up.
   const auto others = [self](const std::vector<BrokerId>& ids) -> int64_t { return std::ssize(ids) - std::ranges::count(ids, self); };
   return others(state.isr) + others(state.eligibility.eligible) < std::min(min_insync_replicas, others(state.replicas));
 }
@@ -503,7 +502,7 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   const PartitionLogPtr log = logs.find(name);
   // Metadata from before the end of a reassignment may lack the new replicas in the ISR.
   const bool has_state = leader_epoch.value >= 0 && state && state->leader_epoch >= leader_epoch;
-  const bool is_needed = has_state && is_still_needed(log, *state, surroundings_.self, config_of_(name.topic)->min_insync_replicas);
+  const bool is_needed = has_state && is_still_needed(*state, surroundings_.self, config_of_(name.topic)->min_insync_replicas);
   const std::optional<StrayReason> reason = reason_to_keep(log, outage_while_away, surroundings_.directories.deletion_hold(), is_needed);
   return reason ? logs.set_aside(name, *reason).code() : logs.remove(name).code();
 }

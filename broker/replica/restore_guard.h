@@ -22,7 +22,7 @@ class RestoreGuard {
   virtual int64_t term() const = 0;
 
   // Writes the controller's stamp to the log directories, without a request to ZooKeeper. `done`
-  // also runs if they are all full, offline or hung, because they take no records then.
+  // also runs if they are all full or offline, because they take no records then.
   virtual void store(const TermStamp& stamp, Task done) = 0;
 
   // Must precede each allocation of producer ids. After a reconnection it skips a range of ids,

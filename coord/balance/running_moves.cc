@@ -91,9 +91,7 @@ void measure_reassignment(RunningMove& move, const PartitionPicture& partition, 
 
 bool loses_store(const StoredMove& move, const PartitionPicture& partition, const Survey& survey,
                  const Sizes& sizes) {
-  if (move.is_between_dirs() || !partition.state ||
-      difference(partition.state->isr, move.to).empty())
-    return false;
+  if (move.is_between_dirs() || !partition.state) return false;
   const auto is_tiered = [&](BrokerId id) {
     const SurveyedReplica* replica = sizes.current({move.partition, id});
     return replica != nullptr && replica->is_tiered;
@@ -103,7 +101,8 @@ bool loses_store(const StoredMove& move, const PartitionPicture& partition, cons
     return found != survey.brokers.end() && found->second.store_access == StoreAccess::unusable;
   };
   return std::ranges::any_of(partition.assignment.replicas, is_tiered) &&
-         std::ranges::any_of(difference(move.to, move.from), lacks_store);
+         std::ranges::any_of(difference(move.to, move.from), lacks_store) &&
+         !std::ranges::all_of(difference(partition.state->isr, move.to), lacks_store);
 }
 
 }  // namespace

@@ -245,6 +245,7 @@ void OngoingReassignments::on_state_written(const TopicPartition& tp) {
   const PartitionPicture* partition = picture_.partition(tp);
   if (move.step == Step::leave) {
     removed_.remove(tp, difference(partition->assignment.replicas, move.to.replicas));
+    outbox_.metadata(tp);  // A removed replica decides by this state whether to keep its log.
     move.step = Step::record;
     return;  // the remaining replicas are notified in the `advance` step
   }

@@ -222,6 +222,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   ControllerEpoch epoch_;
   int32_t epoch_version_ = -1;
   TermStamp term_stamp_;      // as written last
+  bool has_reconnected_ = false;  // since the stamp was last checked
   ZnodeData controller_run_;  // as read before the latest attempt to win; nullopt if the znode is missing
   std::optional<int32_t> generation_to_apply_;  // until the first event of the term is over
   bool must_check_successor_ = false;  // from an election until another controller is known to have another epoch

@@ -61,8 +61,8 @@ void ControllerRunner::Shell::on_session(SessionEvent event) {
       publish_controller(kNoLeader);
       break;
     case SessionEvent::established:  // registration comes first: stand_for_election
-    case SessionEvent::disconnected:
-    case SessionEvent::reconnected: break;
+    case SessionEvent::disconnected: break;
+    case SessionEvent::reconnected: has_reconnected_ = is_active(); break;
   }
 }
 

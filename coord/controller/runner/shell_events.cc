@@ -241,6 +241,8 @@ Effects ControllerRunner::Shell::decide(const ControllerEvent& event) {
 }
 
 void ControllerRunner::Shell::perform(Effects effects) {
+  // The session can outlast a quick restore, and the decision may then rest on the backup's data.
+  if (std::exchange(has_reconnected_, false)) return raise_term_stamp([this, effects = std::move(effects)]() mutable { perform(std::move(effects)); });
   moved_.count(core_->picture(), effects);
   state_changes_.add(std::move(effects.state_changes));
   if (effects.wake_at) set_timer(*effects.wake_at);

@@ -41,10 +41,12 @@ Status visit_stray_batches(const std::vector<std::string>& segments,
                            const std::function<Result<bool>(const BatchView&)>& visit) {
   for (const std::string& path : segments) {
     if (path.ends_with(".swap"))
-      return invalid_request(path +
-                             " is from an interrupted compaction, and may have records that the "
-                             "other segments lack. Move it into a new directory whose name differs "
-                             "only in the ID, drop its suffix .swap, and copy both directories.");
+      return invalid_request(
+          path +
+          " is from an interrupted compaction, and may have records that the "
+          "other segments lack. Move it and all earlier segments into a new directory whose name "
+          "differs "
+          "only in the ID, drop its suffix .swap, and copy that directory first.");
     const Result<MappedFile> file = MappedFile::open(path);
     if (!file) return file.error();
     BatchCursor cursor(file->bytes());
