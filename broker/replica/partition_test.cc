@@ -610,7 +610,7 @@ TEST(FollowerTest, H1NothingIsCutWhileCommittedRecordsCannotBeKept) {
   const PartitionPtr follower = broker.partition();
   ASSERT_TRUE(follower->follower().append_fetched(LeaderEpoch(3), leader_batches(0, 5, 3), Offset(4), Offset(0)).ok());
   ASSERT_EQ(broker.become(kThree, 4, {kThree}), ErrorCode::NONE);
-  broker.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.path.find("-stray/") != std::string::npos; });
+  broker.disk.set_fault([](const MemoryDisk::Operation& operation) { return operation.path.find("-delete/") != std::string::npos; });
   EXPECT_FALSE(follower->follower().truncate_diverging(LeaderEpoch(4), {LeaderEpoch(3), Offset(2)}).ok());
   EXPECT_EQ(broker.log_end(), Offset(5));
   EXPECT_EQ(broker.strays(), 0u) << "no half copy is left";

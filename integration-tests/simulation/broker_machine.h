@@ -66,6 +66,7 @@ class BrokerMachine {
     disk_.set_room(directory, bytes, files);
   }
   void heal_disk() { disk_fault_.clear(); }
+  void set_out_of_descriptors(bool out) { disk_.set_out_of_descriptors(out); }
   // For so long the page cache is empty and cold reads hang. The first few time out, and the pool
   // rejects the others. No effect while down.
   void hang_reads(Duration span);

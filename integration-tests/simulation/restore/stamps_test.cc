@@ -1,0 +1,98 @@
+// Single situations around the stamps, which the random restores do not reach.
+#include <gtest/gtest.h>
+
+#include "broker/replica/partition.h"
+#include "coord/recovery/generation.h"
+#include "coord/znodes/controller.h"
+#include "coord/znodes/paths.h"
+#include "integration-tests/simulation/link/linked_cluster.h"
+#include "integration-tests/simulation/restore/restore_clients.h"
+#include "protocol/base/log.h"
+
+namespace quokka::simulation {
+namespace {
+
+class StampsTest : public testing::Test {
+ protected:
+  StampsTest() {
+    set_log_level(LogLevel::off);
+    for (const auto& each : cluster_.brokers) each->start();
+    settle();
+    admin_.create_topic("a", {});
+    settle();
+  }
+  ~StampsTest() override { set_log_level(LogLevel::warn); }
+
+  void settle() {
+    cluster_.run_for(Duration::seconds(1));
+    EXPECT_TRUE(cluster_.run_until(Duration::seconds(30), [this] {
+      return checker_.unrest().empty();
+    })) << checker_.unrest();
+  }
+  bool has_more_acks() {
+    const auto before = checker_.acknowledged();
+    return cluster_.run_until(Duration::seconds(5),
+                              [&] { return checker_.acknowledged() > before; });
+  }
+
+  RestoredCluster cluster_{1, false};
+  RestoreChecker checker_{cluster_};
+  RestoreAdmin admin_{cluster_};
+  ShortLivedProducers producers_{cluster_, checker_, 1, 0};
+};
+
+TEST_F(StampsTest, TheDiskOfAnotherBrokerDoesNotLookLikeARestore) {
+  BrokerMachine &original = *cluster_.brokers[0], &clone = *cluster_.brokers[1];
+  clone.kill();
+  cluster_.run_for(Duration::seconds(5));
+  for (const char* value : {"1", "2", "3", "4", "5"}) admin_.set_config("a", "flush.ms", value);
+  const std::string table = kRestoredLogDir + "/quokka-replicas";
+  ASSERT_TRUE(clone.disk().replace_file(table, bytes_of(**original.disk().read_file(table))));
+  clone.start();
+  settle();
+  EXPECT_EQ(cluster_.generation().number, 0);
+}
+
+TEST_F(StampsTest, ALeaderThatCannotStoreTheStampCommitsWhenItCan) {
+  producers_.set_pause_max(Duration::millis(100));
+  ASSERT_TRUE(has_more_acks());
+  const TopicPartition tp = cluster_.partitions().front();
+  const std::vector<BrokerId> isr = cluster_.state(tp).isr;
+  BrokerMachine& leader = cluster_.broker(isr.front());
+  leader.set_out_of_descriptors(true);
+  cluster_.broker(isr.back()).stop();
+  cluster_.run_for(Duration::seconds(2));
+  const PartitionPtr replica = replica_on(leader, tp);
+  const Partition::State waiting = replica->state();
+  cluster_.run_for(Duration::seconds(1));
+  EXPECT_LT(replica->state().high_watermark, waiting.log_end);
+  leader.set_out_of_descriptors(false);
+  cluster_.run_for(Duration::millis(500));
+  EXPECT_GE(replica->state().high_watermark, waiting.log_end);
+}
+
+TEST_F(StampsTest, TheFirstAllocationAfterAReconnectionSkipsProducerIds) {
+  cluster_.zookeeper.put(std::string(znodes::kProducerIdBlock), "");
+  for (const auto& each : cluster_.brokers) {
+    each->disconnect_session(FakeSession::UnderWay::lost);
+    each->reconnect_session();
+  }
+  producers_.set_pause_max(Duration::millis(100));
+  ASSERT_TRUE(has_more_acks());
+  const auto block = znodes::parse_producer_id_block(cluster_.znode(znodes::kProducerIdBlock));
+  ASSERT_TRUE(block);
+  EXPECT_GT(block->first, int64_t{1} << 32);
+}
+
+TEST_F(StampsTest, AHoldForALostConfigStartsNoElectionsWhenABrokerReturns) {
+  cluster_.brokers[0]->kill();
+  FakeSession session(cluster_.zookeeper, cluster_.zookeeper_loop);
+  cluster_.zookeeper_loop.post([&] { hold_deletions(session, 0, [](const Status&) {}); });
+  cluster_.run_for(Duration::seconds(1));
+  cluster_.brokers[0]->start();
+  settle();
+  EXPECT_EQ(cluster_.generation(), (znodes::Generation{1, {}, {}, true, false}));
+}
+
+}  // namespace
+}  // namespace quokka::simulation
