@@ -355,6 +355,7 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
                                          ReleasedRequests& released) {
   Log& log = *log_->log;
   following_->on_leaders_high_watermark(leader_high_watermark);
+  matched_epoch_ = following_->leader_epoch();
   has_caught_up_ = log.log_end() >= leader_high_watermark;
   const Offset high_watermark = Follower::high_watermark(leader_high_watermark, log.log_end());
   if (high_watermark > log.high_watermark()) {

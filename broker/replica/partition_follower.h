@@ -57,6 +57,8 @@ class PartitionFollower {
   Offset log_end() const EXCLUDES(*log_->mutex);
   // True if the log reached the high watermark in the last response of any leader.
   bool has_caught_up() const { return has_caught_up_; }
+  // Returns the latest leader epoch in which a leader has found no divergence in this log, or -1.
+  LeaderEpoch matched_epoch() const { return matched_epoch_; }
   // Clears `recreated` if `batches` reach the leader's high watermark: the next fetch can put this
   // replica into the ISR, and elections must rely on its log from then on. append_fetched does this
   // too, and waits for the disk. Call it first for a whole response, so that one write serves all.
@@ -144,7 +146,7 @@ class PartitionFollower {
   std::atomic<bool> has_caught_up_{false};
   std::atomic<bool> has_held_log_start_{false};  // It changes under the lock.
   std::atomic<bool> was_recreated_{false};       // The disk may still have the log as recreated.
-  std::atomic<LeaderEpoch> outage_epoch_{LeaderEpoch()};
+  std::atomic<LeaderEpoch> outage_epoch_{LeaderEpoch()}, matched_epoch_{LeaderEpoch()};
 
   Follower* const& following_ GUARDED_BY(*log_->mutex);
   ParkedRequests& parked_ GUARDED_BY(*log_->mutex);

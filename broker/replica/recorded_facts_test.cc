@@ -241,7 +241,10 @@ TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
   EXPECT_FALSE(is_kept(alone, -2)) << "the topic was deleted";
   EXPECT_FALSE(is_kept(alone, 3)) << "the metadata is outdated";
   EXPECT_TRUE(is_kept(alone, 2, 11)) << "after damage, a complete log counts as recreated too";
-  EXPECT_FALSE(is_kept({.leader = kTwo, .isr = {kTwo, testing::kThree}}));
+  PartitionView healthy{.leader = kTwo, .isr = {kTwo, testing::kThree}};
+  EXPECT_FALSE(is_kept(healthy));
+  healthy.eligibility.outage_epoch = LeaderEpoch(2);
+  EXPECT_TRUE(is_kept(healthy)) << "no leader has compared the log since the outage";
   EXPECT_FALSE(is_kept({.leader = kTwo, .isr = {kTwo}, .replicas = {kTwo, kOne}}));
 }
 

@@ -480,6 +480,9 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   if (const PartitionPtr partition = find(name.topic, name.partition)) {
     const bool unconditional = guard_on("H27 b") && (leader_epoch == kEpochDuringDelete || leader_epoch.value == -1);
     if (guard_on("H27 a") && !unconditional && leader_epoch < given_epoch(*partition)) return ErrorCode::FENCED_LEADER_EPOCH;
+    // A replica that has returned, but has not reached a leader since the outage, is like one that is still away.
+    const bool is_unmatched = state && state->eligibility.outage_epoch > partition->follower().matched_epoch();
+    if (is_unmatched && !outage_while_away) outage_while_away = state->eligibility.outage_epoch;
     discard_postponed_role(name);
     fetchers_.unfollow(name);
     // A replica that is removed without its topic: others have the partition, and clients find them. A topic whose znode somebody removed goes as

@@ -52,6 +52,16 @@ void add_end_of_term(const StoredZnode& epoch, const StoredZnode& controller, Co
   if (!epoch.exists) ops.push_back(ZkOp::remove(epoch.path, kAnyVersion));
 }
 
+// A leader accepts a new replica only with a new leader epoch. Returns false if there is no leader.
+bool raise_leader_epoch(const TopicPartition& tp, const StoredZnode& znode,
+                        std::vector<ZkOp>& ops) {
+  Result<znodes::PartitionState> state = znodes::parse_partition_state(tp, znode.data.value_or(""));
+  if (!state || state->leader.value < 0) return false;
+  state->leader_epoch = state->leader_epoch.next();
+  ops.push_back(znode.put(znodes::encode(*state)));
+  return true;
+}
+
 }  // namespace
 
 void skip_lost_producer_ids(ZookeeperSession& session, int64_t used_max, uint64_t random,
@@ -185,9 +195,12 @@ void MetadataRecovery::recover_next_topic() {
   LocalLogs::Logs part = left;
   part.partitions.clear();
   const std::string& name = topic.name;
-  std::vector paths{znodes::topic_path(name), znodes::config_path(znodes::ConfigType::topics, name),
+  std::vector paths{znodes::topic_path(name),
+                    znodes::config_path(znodes::ConfigType::topics, name),
                     znodes::delete_topic_path(name),
-                    znodes::removal_record_path(logs_.broker, name)};
+                    znodes::removal_record_path(logs_.broker, name),
+                    std::string(znodes::kControllerEpoch),
+                    std::string(znodes::kController)};
   // A controller that has outlived the restore may have written states of unassigned partitions.
   while (!left.partitions.empty() && paths.size() < kRecoveryOpsMax) {
     const PartitionIndex index = left.partitions.extract(left.partitions.begin()).value();
@@ -225,13 +238,17 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   if (stored->id.is_zero()) stored->id = topic.id;
   std::vector<std::string> added;
   std::vector<ZkOp> states;
-  auto read = now.begin() + 4;
+  auto read = now.begin() + 6;
+  bool has_leaders = false;
   for (const PartitionIndex index : logs.partitions) {
     const StoredZnode& parent = *read++;
     const StoredZnode& state = *read++;
     std::vector<BrokerId>& replicas = stored->partitions[index];
     if (std::ranges::count(replicas, logs_.broker) > 0) continue;
     if (replicas.empty()) add_restored_state(parent, state, logs_.broker, states);
+    if (!replicas.empty() && generation_.is_applied &&
+        raise_leader_epoch({topic.name, index}, state, states))
+      has_leaders = true;
     replicas.push_back(logs_.broker);
     added.push_back(std::to_string(index.value));
   }
@@ -244,6 +261,8 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   if (!states.empty() && (!znode.exists || znode.stat.children == 0))
     ops->push_back(ZkOp::create(znodes::topic_partitions_path(topic.name), std::nullopt));
   ops->insert(ops->end(), states.begin(), states.end());
+  // The current controller would send the new epochs with the old assignments.
+  if (has_leaders) add_end_of_term(now[4], now[5], ControllerEpoch(0), *ops);
   return ops;
 }
 

@@ -50,6 +50,7 @@ class RestoreWorld {
   void bring_back(size_t count);
   void settle_and_check(const std::string& when);
   void elect_diverged();
+  void go_on_without_one_broker();
   void confirm();
   void check_retention_works();
 
@@ -93,6 +94,8 @@ RestoreRunReport RestoreWorld::run() {
     if (draw_.one_in(2)) confirm();
     operate(draw_.one_in(2));
     fail_zookeeper();
+  } else if (draw_.one_in(6)) {
+    go_on_without_one_broker();
   }
   bring_back(cluster_.brokers.size());
   settle_and_check("before the confirmation");
@@ -355,6 +358,23 @@ void RestoreWorld::elect_diverged() {
     checker_.on_unclean_election(tp);
     admin_.elect_unclean(tp);
   }
+}
+
+// The operator takes a broker for lost, which then returns. Its records must at least be set aside.
+void RestoreWorld::go_on_without_one_broker() {
+  BrokerMachine& lost = *draw_.one_of(cluster_.brokers);
+  lost.kill();
+  kept_down_ = &lost;
+  bring_back(cluster_.brokers.size());
+  cluster_.run_for(Duration::seconds(6));
+  for (const TopicPartition& tp : cluster_.partitions()) {
+    if (cluster_.state(tp).leader.value >= 0) continue;
+    checker_.on_unclean_election(tp);
+    admin_.elect_unclean(tp);
+  }
+  if (draw_.one_in(2)) confirm();
+  cluster_.run_for(Duration::seconds(2));
+  kept_down_ = nullptr;
 }
 
 void RestoreWorld::confirm() {

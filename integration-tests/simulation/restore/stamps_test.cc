@@ -94,5 +94,22 @@ TEST_F(StampsTest, AHoldForALostConfigStartsNoElectionsWhenABrokerReturns) {
   EXPECT_EQ(cluster_.generation(), (znodes::Generation{1, {}, {}, true, false}));
 }
 
+TEST_F(StampsTest, ABrokerThatWasGivenUpJoinsTheIsrsOfRebuiltTopicsWhenItReturns) {
+  const FakeZookeeper::Backup backup = cluster_.zookeeper.backup();
+  admin_.create_topic("b", {});
+  settle();
+  BrokerMachine& lost = cluster_.broker(cluster_.state({"b", PartitionIndex(0)}).leader);
+  for (const auto& each : cluster_.brokers) each->kill();
+  cluster_.zookeeper.restore(backup, FakeZookeeper::Zxids::continued);
+  for (const auto& each : cluster_.brokers)
+    if (each.get() != &lost) each->start();
+  cluster_.run_for(Duration::seconds(10));
+  for (const TopicPartition& tp : cluster_.partitions()) admin_.elect_unclean(tp);
+  cluster_.run_for(Duration::seconds(1));
+  ASSERT_GE(cluster_.state({"b", PartitionIndex(0)}).leader.value, 0);
+  lost.start();
+  settle();
+}
+
 }  // namespace
 }  // namespace quokka::simulation
