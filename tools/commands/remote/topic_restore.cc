@@ -149,6 +149,16 @@ class Restore {
         planned.examined = examine_existing(planned);
         if (order_.superseded && !planned.examined) return planned.examined;
       }
+      if (*existing && !is_restored(topic)) {
+        // A restored ZooKeeper can have the earlier one of two topics with this name.
+        const std::string text = fmt::format(
+            "The store has a second topic named {0}, with the id {1}, which the cluster lacks. To "
+            "restore it, delete {0} in the cluster, which deletes only the records of the id {2}, "
+            "and add --topic-id {1}",
+            topic.name, topic.id.str(), (*existing)->str());
+        if (!order_.topics.names.empty()) return invalid_request(text);
+        out_ << text << ".\n";
+      }
       if (*existing) continue;
       if (std::ranges::count(*catalog, topic.name, &CatalogTopic::name) > 1) {
         return invalid_request(fmt::format(

@@ -193,6 +193,8 @@ TEST_F(TopicRestore, ANameMustBeFreeAndUnambiguous) {
   order.topics = {};
   EXPECT_TRUE(restore_into(own).ok());
   EXPECT_EQ(cluster.id, first);
+  order.topics = {{"t"}};
+  EXPECT_FALSE(restore_into(own).ok()) << "the operator may mean the other topic";
 }
 
 TEST_F(TopicRestore, MissingOffsetsAreNamedAndNeedTheOption) {
