@@ -66,7 +66,7 @@ void ControlRequests::begin(const ControlFence& fence, Function<void(ErrorCode e
 }
 
 void ControlRequests::ask_to_retry(Call& call, Task done) {
-  call.close("the controller must repeat its request after this broker has checked that ZooKeeper's data is current");
+  call.close(kControllerMustRetry);
   done();
 }
 

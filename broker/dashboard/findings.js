@@ -50,6 +50,7 @@ const TITLES = {
   'queue-state-unavailable': 'The state of a queue is unavailable',
   'restore-awaits-brokers': 'A restore of ZooKeeper waits for brokers',
   'restore-unconfirmed': 'A restore of ZooKeeper needs confirmation',
+  'restore-plan-pending': 'The effects of confirming the restore are not known yet',
   'restore-would-delete': 'Confirming the restore would delete data',
   'retention-held-by-timestamp': 'Retention is blocked',
   'share-session-limit': 'Too many share sessions',

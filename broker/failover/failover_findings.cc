@@ -139,7 +139,8 @@ Problems explain_suspicions(const FailoverFacts& facts, const Question& question
                        "leaderships back for another {}.",
                        id.value, term.suspicions, duration_text(term.until - facts.now)),
            "Search the brokers' logs for the evidence. Once the cause is fixed, "
-           "kafka-leader-election.sh --election-type preferred --all-topic-partitions moves the "
+           "kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type preferred "
+           "--all-topic-partitions moves the "
            "leaderships back at once."});
   return problems;
 }

@@ -30,7 +30,7 @@ Problem explain_stray(BrokerId self, const StrayFacts& stray) {
                       describe(stray.note.reason),
                       is_warning ? " It may hold the only copy of acknowledged records." : ""),
           fmt::format("Run `quokka stray --directory {}` on that broker's machine. It can copy the "
-                      "records into a topic (--copy-to TOPIC --bootstrap-server BROKERS), or "
+                      "records into a topic (--copy-to TOPIC --bootstrap-server HOST:PORT), or "
                       "delete them (--remove).",
                       shell_quoted(stray.path))};
 }
@@ -112,8 +112,9 @@ Problems explain_unassigned_logs(BrokerId self, const UnassignedLogs& logs,
     problems.push_back(
         {"unassigned-log", Severity::warning, brokers_text({self}), std::nullopt,
          fmt::format("Only {} of {} unassigned logs are listed.", kLeftoversListedMax, total),
-         "Compare `kafka-log-dirs.sh --bootstrap-server BROKERS --describe` with `kafka-topics.sh "
-         "--bootstrap-server BROKERS --describe`."});
+         "Compare `kafka-log-dirs.sh --bootstrap-server HOST:PORT --describe` with "
+         "`kafka-topics.sh "
+         "--bootstrap-server HOST:PORT --describe`."});
   return problems;
 }
 

@@ -586,7 +586,8 @@ void Connection::on_sent() {
 void Connection::on_all_sent() {
   if (state_.is_closing()) {
     if (authentication_ && !authentication_->is_complete()) lane_.server.connections->on_authentication_failed(peer_->listener);
-    lane_.server.note_refusal({peer_->address, peer_->principal, "", "Its connection was closed: " + close_reason_ + ".", ""});
+    if (close_reason_ != kControllerMustRetry)
+      lane_.server.note_refusal({peer_->address, peer_->principal, "", "Its connection was closed: " + close_reason_ + ".", ""});
     close(close_reason_);
   } else if (order_.size() == 0 && !state_.reads_requests()) {
     close(peer_closed_at_ ? "the peer closed" : "the broker or its listener stops");

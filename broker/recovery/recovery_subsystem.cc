@@ -205,7 +205,7 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
   if (is_held && !hold_.awaits_confirmation())
     log_error(
         "ZooKeeper was restored from a backup, or has lost data. Nothing is deleted until you "
-        "have checked the configs and run `quokka confirm-restore --bootstrap-server BROKERS`");
+        "have checked the configs and run `quokka confirm-restore --bootstrap-server HOST:PORT`");
   if (!is_held && hold_.awaits_confirmation())
     log_info("The restore of ZooKeeper is confirmed, so deletions resume");
   hold_.set_confirmed_generation(generation_.number - (generation_.is_confirmed ? 0 : 1));
@@ -334,7 +334,7 @@ Problems RecoverySubsystem::restore_problems() const {
        "ZooKeeper was restored from a backup, or has lost data. Its configs may be outdated, so "
        "retention and compaction are paused, and no replicas, offsets or share state are deleted.",
        "Repeat the changes of configs, ACLs, quotas and credentials that the backup lacks. Then "
-       "run `quokka confirm-restore --bootstrap-server BROKERS`, which shows what would be "
+       "run `quokka confirm-restore --bootstrap-server HOST:PORT`, which shows what would be "
        "deleted."}};
   if (const std::vector<BrokerId> awaited = generation_.awaited(); !awaited.empty())
     found.push_back(
@@ -343,7 +343,7 @@ Problems RecoverySubsystem::restore_problems() const {
              " have not been reported. They may have topics and records that no other broker has.",
          "Start " + brokers_text(awaited) +
              ". To go on without a broker that is lost, run kafka-leader-election.sh "
-             "--bootstrap-server BROKERS --election-type unclean --all-topic-partitions "
+             "--bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions "
              "once, and add --force when you run `quokka confirm-restore --execute`."});
   return found;
 }

@@ -139,6 +139,17 @@ std::vector<PartitionPtr> TierScheduler::overdue_leaders() const {
   return overdue;
 }
 
+std::set<std::string> TierScheduler::uncounted_topics() const {
+  std::set<std::string> topics;
+  for (const PartitionPtr& partition : replicas_.all()) {
+    if (!has_tier_work(*partition) || !partition->state().is_leader) continue;
+    const SlotPtr slot = slot_of(partition->name());
+    const LogConfigPtr counted = slot ? slot->tiered->held_records().config : nullptr;
+    if (!counted || *counted != *partition->config()) topics.insert(partition->name().topic);
+  }
+  return topics;
+}
+
 std::map<std::string, ExpiredRecords> TierScheduler::held_records() const {
   std::map<std::string, ExpiredRecords> topics;
   for (const SlotPtr& slot : all_slots())

@@ -4,6 +4,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "broker/remote/byte_budget.h"
 #include "broker/remote/store_monitor.h"
@@ -36,6 +37,8 @@ class TierScheduler final : public TieringStatus {
   std::vector<PartitionPtr> overdue_leaders() const;
   // The sums of TieredPartition::held_records() by topic.
   std::map<std::string, ExpiredRecords> held_records() const;
+  // Returns the topics whose leaders here have not counted those under their current configs.
+  std::set<std::string> uncounted_topics() const;
   // Returns nullptr until a poll has seen the replica.
   TieredPartitionPtr tiered(const Partition& partition) const;
 

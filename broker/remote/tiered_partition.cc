@@ -82,11 +82,14 @@ Status TieredPartition::keep_up_with_store(const TierFacts& facts) {
 // The count may read pages of the manifest, so a diagnosis cannot wait for it.
 Status TieredPartition::count_held_records() {
   Result<ExpiredRecords> held = ExpiredRecords();
-  if (writer_ && context_.hold().awaits_confirmation())
-    held = writer_->preview(PartitionTier(*partition_).facts());
+  const TierFacts facts = PartitionTier(*partition_).facts();
+  const bool counts =
+      context_.hold().awaits_confirmation() && facts.role == TierFacts::Role::leader;
+  if (writer_ && counts) held = writer_->preview(facts);
   if (!held) return held.error();
   const MutexLock lock(mutex_);
   held_records_ = *std::move(held);
+  held_records_.config = counts ? facts.config : nullptr;
   return {};
 }
 

@@ -45,6 +45,7 @@ class TieredPartition {
   void on_read_failed(const Error& error);
   PartitionTiering status() const;
   // The remote records that the confirmation of a restore would delete, as of the last keep_up().
+  // Their config is null unless this broker has counted them as the leader.
   ExpiredRecords held_records() const;
 
  private:

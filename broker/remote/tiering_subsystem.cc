@@ -172,6 +172,12 @@ void TieringSubsystem::find_problems(const Question& question, Function<void(Pro
     deleted = parts_->sweeper.held_topics();
   Problems pending =
       pending_remote_deletions(parts_->scheduler.held_records(), deleted, context_.self());
+  if (const auto topics = parts_->scheduler.uncounted_topics(); !topics.empty())
+    pending.push_back(
+        {"restore-plan-pending", Severity::warning, brokers_text({context_.self()}), std::nullopt,
+         "The broker has not counted the remote records that the confirmation would delete from " +
+             list_text({topics.begin(), topics.end()}) + ".",
+         "Try again in a minute. If this lasts, fix the other problems of these topics."});
   auto add = [pending = std::move(pending), done = std::move(done)](Problems found) mutable {
     found.insert(found.end(), pending.begin(), pending.end());
     done(std::move(found));

@@ -41,6 +41,9 @@ struct Response {
 // `next_request` is reported only for a follower's fetch: the follower has sent another request, which waits behind it.
 enum class Departure { half_closed, closed, next_request };
 
+// A reason for Call::close() that is no fault of the peer, so the diagnosis omits it.
+inline constexpr std::string_view kControllerMustRetry = "the controller must repeat its request after this broker has checked that ZooKeeper's data is current";
+
 class AppendQueue;
 class FetchMemory;
 

@@ -187,7 +187,7 @@ std::vector<std::string> notes_of(const BalancerCore& core, const Brokers& broke
   if (core.settings().awaits_restore_confirmation)
     notes.emplace_back(
         "ZooKeeper was restored, so no move starts until an operator runs `quokka "
-        "confirm-restore --bootstrap-server BROKERS --execute`.");
+        "confirm-restore --bootstrap-server HOST:PORT --execute`.");
   if (intentions.is_paused)
     notes.emplace_back(
         "The balancer is paused, so it starts no move. Continue with `quokka balance --resume "

@@ -90,8 +90,9 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
         " You can also start " + brokers_text(holders) + ", which may have all records.";
   problem.advice +=
       " If the data of " + needed +
-      " is lost for good, kafka-leader-election.sh --election-type unclean --topic " + name.topic +
-      " --partition " + std::to_string(name.partition.value) + " elects broker " +
+      " is lost for good, kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type "
+      "unclean --topic " +
+      name.topic + " --partition " + std::to_string(name.partition.value) + " elects broker " +
       std::to_string(winner.broker.value) + ", and any records " +
       (winner.end.value < 0 ? "that it lacks"
                             : "from offset " + std::to_string(winner.end.value) + " on") +
@@ -107,7 +108,8 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
     problem.cause += " It lacks the log of " + brokers_text(partition.offline_replicas) + ".";
   problem.advice =
       "Start all brokers. If one is lost for good, or if all are running but no log has the "
-      "records of all others, run kafka-leader-election.sh --election-type unclean --topic " +
+      "records of all others, run kafka-leader-election.sh --bootstrap-server HOST:PORT "
+      "--election-type unclean --topic " +
       name.topic + " --partition " + std::to_string(name.partition.value) + ".";
   if (partition.offline_replicas == partition.replicas)
     problem.advice +=
@@ -226,7 +228,8 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
   if (!behind.empty() && !(gone.empty() && failed.empty())) {
     problem.cause += " The replicas on " + brokers_text(behind) + " were not in sync.";
     problem.advice +=
-        " If the in-sync replicas are lost for good, kafka-leader-election.sh --election-type "
+        " If the in-sync replicas are lost for good, kafka-leader-election.sh --bootstrap-server "
+        "HOST:PORT --election-type "
         "unclean --topic " +
         name.topic + " --partition " + std::to_string(name.partition.value) +
         " elects one that was not in sync, and records are lost.";
@@ -235,7 +238,8 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
   if (!gone.empty() && std::ranges::none_of(partition.replicas, is_live))
     problem.advice +=
         " If all replicas are lost for good, move the partition to a live broker with "
-        "kafka-reassign-partitions.sh, and then run kafka-leader-election.sh --election-type "
+        "kafka-reassign-partitions.sh, and then run kafka-leader-election.sh --bootstrap-server "
+        "HOST:PORT --election-type "
         "unclean --topic " +
         name.topic + " --partition " + std::to_string(name.partition.value) +
         ". The partition then starts empty.";

@@ -34,13 +34,14 @@ struct RestorePlan {
   Problems deletions, awaited;
   std::string gaps;  // explains why findings may be missing; empty if none are
   bool has_offline_partitions = false;
+  bool is_pending = false;  // A broker is still counting.
 };
 
 bool hides_findings(const Problem& problem) {
   return problem.kind == "broker-silent" || problem.kind == "broker-suspected" ||
          problem.kind == "authentication-fails" || problem.kind == "zookeeper-unreachable" ||
          problem.kind == "disk-hangs" || problem.kind == "disk-failed" ||
-         problem.kind == "remote-store-unavailable";
+         problem.kind == "restore-plan-pending" || problem.kind == "remote-store-unavailable";
 }
 
 Result<RestorePlan> read_plan(BlockingClient& client) {
@@ -55,6 +56,7 @@ Result<RestorePlan> read_plan(BlockingClient& client) {
     if (each.kind == "restore-would-delete") plan.deletions.push_back(each);
     if (each.kind == "restore-awaits-brokers") plan.awaited.push_back(each);
     if (each.kind == "offline") plan.has_offline_partitions = true;
+    if (each.kind == "restore-plan-pending") plan.is_pending = true;
     if (hides_findings(each)) plan.gaps += text_of(Problems{each}, client.wall_now());
     if (each.kind != "restore-unconfirmed") continue;
     // subject := "metadata generation " number
@@ -101,11 +103,16 @@ Status await_release(BlockingClient& client, bool accepts_gaps) {
   } while (client.now() < deadline);
   return Error{ErrorCode::REQUEST_TIMED_OUT,
                "The confirmation is stored, but not every broker has reported that it resumed "
-               "deletions. Run `quokka explain --bootstrap-server BROKERS`."};
+               "deletions. Run `quokka explain --bootstrap-server HOST:PORT`."};
 }
 
 Status run(const Options& options, BlockingClient& client) {
-  const Result<RestorePlan> plan = read_plan(client);
+  Result<RestorePlan> plan = read_plan(client);
+  for (const MonoTime deadline = client.now() + Duration::seconds(10);
+       plan && plan->is_pending && client.now() < deadline;) {
+    client.pause(kPollInterval);
+    plan = read_plan(client);
+  }
   if (!plan) return plan.error();
   if (!plan->gaps.empty()) std::cout << "This report is incomplete:\n" << plan->gaps << "\n";
   const WallTime now = client.wall_now();

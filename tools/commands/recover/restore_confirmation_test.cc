@@ -26,6 +26,7 @@ class RestoredBrokers {
     arguments.push_back("--bootstrap-server=127.0.0.1:" + std::to_string(broker_.port()));
     return confirm_restore(arguments);
   }
+  int32_t pending_reports() const { return pending_reports_; }
   int32_t confirmed() const { return confirmed_; }
 
  private:
@@ -41,7 +42,8 @@ class RestoredBrokers {
     if (request.key == ApiKey::DESCRIBE_CLUSTER) {
       std::vector<DescribeClusterResponse::Problem> problems;
       for (const std::string& kind : kinds_)
-        if (confirmed_ < 0) problems.push_back({kind, 1, "metadata generation 12", -1, "", ""});
+        if (confirmed_ < 0 && (kind != "restore-plan-pending" || ++pending_reports_ < 3))
+          problems.push_back({kind, 1, "metadata generation 12", -1, "", ""});
       DescribeClusterResponse response;
       response.wall_ms = 1;
       response.problems = problems;
@@ -56,7 +58,7 @@ class RestoredBrokers {
   }
 
   const std::vector<std::string> kinds_;
-  std::atomic<int32_t> confirmed_{-1}, confirmations_{0};
+  std::atomic<int32_t> confirmed_{-1}, confirmations_{0}, pending_reports_{0};
   ScriptedBroker broker_{
       {ApiKey::METADATA, ApiKey::DESCRIBE_CLUSTER, ApiKey::ALTER_PARTITION_REASSIGNMENTS},
       [this](const ScriptedRequest& request) { return respond(request); }};
@@ -78,6 +80,12 @@ TEST(ConfirmRestore, NeedsForceWhileBrokersAreAwaitedOrSilent) {
     EXPECT_EQ(brokers.run({"--execute", "--force"}), 0);
     EXPECT_EQ(brokers.confirmed(), 12);
   }
+}
+
+TEST(ConfirmRestore, WaitsUntilTheBrokersHaveCountedTheRemoteRecords) {
+  RestoredBrokers brokers({"restore-unconfirmed", "restore-plan-pending"});
+  EXPECT_EQ(brokers.run({"--execute"}), 0);
+  EXPECT_EQ(brokers.pending_reports(), 3);
 }
 
 TEST(ConfirmRestore, AFullReportNeedsForceOnlyIfItMayLackDeletions) {
