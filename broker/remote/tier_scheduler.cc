@@ -144,8 +144,7 @@ std::set<std::string> TierScheduler::uncounted_topics() const {
   for (const PartitionPtr& partition : replicas_.all()) {
     if (!has_tier_work(*partition) || !partition->state().is_leader) continue;
     const SlotPtr slot = slot_of(partition->name());
-    const LogConfigPtr counted = slot ? slot->tiered->held_records().config : nullptr;
-    if (!counted || *counted != *partition->config()) topics.insert(partition->name().topic);
+    if (!slot || !slot->tiered->has_counted_held_records()) topics.insert(partition->name().topic);
   }
   return topics;
 }

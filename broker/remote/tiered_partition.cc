@@ -81,6 +81,7 @@ Status TieredPartition::keep_up_with_store(const TierFacts& facts) {
 
 // The count may read pages of the manifest, so a diagnosis cannot wait for it.
 Status TieredPartition::count_held_records() {
+  const LogConfigPtr wanted = wanted_config();
   Result<ExpiredRecords> held = ExpiredRecords();
   const TierFacts facts = PartitionTier(*partition_).facts();
   const bool counts =
@@ -89,8 +90,20 @@ Status TieredPartition::count_held_records() {
   if (!held) return held.error();
   const MutexLock lock(mutex_);
   held_records_ = *std::move(held);
-  held_records_.config = counts ? facts.config : nullptr;
+  counted_under_ = counts && (!writer_ || writer_->manifest()) ? wanted : nullptr;
   return {};
+}
+
+LogConfigPtr TieredPartition::wanted_config() const {
+  const PartitionLog& shared = *partition_->log();
+  const StateLock lock(*shared.mutex);
+  return shared.log->tiering().mark().wanted();
+}
+
+bool TieredPartition::has_counted_held_records() const {
+  const LogConfigPtr wanted = wanted_config();
+  const MutexLock lock(mutex_);
+  return counted_under_ && *counted_under_ == *wanted;
 }
 
 ExpiredRecords TieredPartition::held_records() const {

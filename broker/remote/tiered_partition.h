@@ -45,8 +45,9 @@ class TieredPartition {
   void on_read_failed(const Error& error);
   PartitionTiering status() const;
   // The remote records that the confirmation of a restore would delete, as of the last keep_up().
-  // Their config is null unless this broker has counted them as the leader.
   ExpiredRecords held_records() const;
+  // True if this broker has counted them as the leader, under the current config.
+  bool has_counted_held_records() const;
 
  private:
   Upkeep serve_role(bool is_store_usable);
@@ -56,6 +57,7 @@ class TieredPartition {
   ManifestWriter& writer_for(const TierFacts& facts);
   Status describe_topic();
   Status count_held_records();
+  LogConfigPtr wanted_config() const;
   Status delete_local_segments();
   std::optional<int64_t> next_transfer(const TierFacts& facts) const;
   void drop_stale_writer(const TierFacts& facts);
@@ -78,6 +80,7 @@ class TieredPartition {
   std::optional<MonoTime> refreshed_at_ GUARDED_BY(mutex_);
   WallTime copying_since_ GUARDED_BY(mutex_);
   ExpiredRecords held_records_ GUARDED_BY(mutex_);
+  LogConfigPtr counted_under_ GUARDED_BY(mutex_);
 };
 
 using TieredPartitionPtr = std::shared_ptr<TieredPartition>;

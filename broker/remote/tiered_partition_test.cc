@@ -419,6 +419,9 @@ TEST_F(TieringTest, AHoldSuspendsRemoteRetentionButNotUploads) {
   EXPECT_EQ(a.facts().local_start, Offset(8));
   EXPECT_EQ(a.consume().size(), 9U);
   EXPECT_EQ(a.tiered().held_records().bytes, 8 * kBatchBytes);
+  EXPECT_TRUE(a.tiered().has_counted_held_records());
+  a.configure(&LogConfig::retention_ms, 123'456'789);
+  EXPECT_FALSE(a.tiered().has_counted_held_records());
   a.on.directories->deletion_hold().set(DeletionHold::State::released);
   a.settle();
   EXPECT_TRUE(keys(".log").empty());

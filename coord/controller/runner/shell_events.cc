@@ -351,7 +351,7 @@ void ControllerRunner::Shell::log_inquiries() {
   else if (older > 0)
     text = fmt::format(
         "{} partitions have no leader and wait for brokers {}: ZooKeeper's data is older than the logs, as after a backup was restored, and any "
-        "replica may have records that the others lack. To go on without a broker, run kafka-leader-election.sh --election-type unclean",
+        "replica may have records that the others lack. To go on without a broker, follow the advice of quokka explain",
         older, brokers);
   else if (failed > 0)
     text = fmt::format(

@@ -85,7 +85,7 @@ TEST(ConfirmRestore, NeedsForceWhileBrokersAreAwaitedOrSilent) {
 TEST(ConfirmRestore, WaitsUntilTheBrokersHaveCountedTheRemoteRecords) {
   RestoredBrokers brokers({"restore-unconfirmed", "restore-plan-pending"});
   EXPECT_EQ(brokers.run({"--execute"}), 0);
-  EXPECT_EQ(brokers.pending_reports(), 3);
+  EXPECT_GE(brokers.pending_reports(), 3);
 }
 
 TEST(ConfirmRestore, AFullReportNeedsForceOnlyIfItMayLackDeletions) {

@@ -152,9 +152,10 @@ class Restore {
       if (*existing && !is_restored(topic)) {
         // A restored ZooKeeper can have the earlier one of two topics with this name.
         const std::string text = fmt::format(
-            "The store has a second topic named {0}, with the id {1}, which the cluster lacks. To "
-            "restore it, delete {0} in the cluster, which deletes only the records of the id {2}, "
-            "and add --topic-id {1}",
+            "The store has a second topic named {0}, with the id {1}, which may be an earlier or a "
+            "later one. See quokka remote list. To check the cluster's own topic, add --topic-id "
+            "{2}. To restore the other one, use another cluster, or delete {0} with all its "
+            "current records first",
             topic.name, topic.id.str(), (*existing)->str());
         if (!order_.topics.names.empty()) return invalid_request(text);
         out_ << text << ".\n";
