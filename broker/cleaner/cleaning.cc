@@ -327,7 +327,7 @@ Result<Cleaning::State> Cleaning::replace(bool has_aborted) {
   bool is_there = false;
   {
     MutexLock lock(*log->mutex);
-    if (!log->log->config()->cleanup_compact || directories_.deletion_hold().is_active()) return State::superseded;
+    if (!log->log->config()->cleanup_compact || directories_.deletion_hold().holds_retention()) return State::superseded;
     // Also what lies behind the group: the map says that records there are newer than those that were left out here.
     is_there = log->log->compaction().holds(row(group_first_, plan_.segments));
     if (is_there) {

@@ -146,7 +146,7 @@ LogCleaner::Look LogCleaner::look_at_all(const std::set<TopicPartition>& busy, c
     look.overdue_ms = std::max(look.overdue_ms, found->range.overdue_ms);
     if (found->due && (!best || found->range.ratio() > best->range.ratio())) best = std::move(*found);
   }
-  if (!best || ports_.directories.deletion_hold().is_active()) return look;
+  if (!best || ports_.directories.deletion_hold().holds_retention()) return look;
   look.cleaning = std::make_shared<Cleaning>(ports_.disk, ports_.directories, std::move(best->plan), std::move(cleaning), ports_.loop.wall_now());
   return look;
 }

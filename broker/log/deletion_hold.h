@@ -24,6 +24,10 @@ class DeletionHold {
   // Explicit requests check this, so that an ordinary reconnection does not affect them.
   bool awaits_confirmation() const { return state_ == State::unconfirmed; }
 
+  // Retention and compaction check this instead of is_active(). See RetentionPause.
+  bool holds_retention() const { return is_active() || is_retention_paused_; }
+  void pause_retention(bool is_paused) { is_retention_paused_ = is_paused; }
+
   enum class State { released, checking, unconfirmed };
   void set(State state) { state_ = state; }
 
@@ -43,6 +47,7 @@ class DeletionHold {
  private:
   std::atomic<State> state_{State::released};
   std::atomic<int32_t> confirmed_{0}, reported_{-1};
+  std::atomic<bool> is_retention_paused_{false};
 };
 
 // The default for a part that runs without LogDirectories, as in a test.

@@ -21,7 +21,7 @@ size_t LogRetention::expired_segments(WallTime now) const {
   size_t by_start = 0;
   while (by_start + 1 < list.size() && list[by_start + 1]->base_offset() <= offsets_.log_start())
     ++by_start;
-  const bool is_held = files_.health()->deletion_hold().is_active();
+  const bool is_held = files_.health()->deletion_hold().holds_retention();
   return std::max(by_start, segments_beyond_retention(
                                 is_held ? offsets_.log_start() : offsets_.high_watermark(), now));
 }

@@ -20,10 +20,6 @@ constexpr Duration kStampPauseMin = Duration::millis(100),
                    kStampPausePerBroker = Duration::millis(10);
 constexpr Duration kRecoveryRetry = Duration::seconds(1), kLastStampTimeout = Duration::seconds(1);
 
-bool may_take_records(const DirectoryHealthPtr& directory) {
-  return !directory->offline() && directory->space().level() == SpaceLevel::ample;
-}
-
 class PostingWaiter final : public FetchWaiter {
  public:
   PostingWaiter(Loop& loop, std::function<void()> task) : loop_(loop), task_(std::move(task)) {}
@@ -38,7 +34,7 @@ class PostingWaiter final : public FetchWaiter {
 
 RecoverySubsystem::RecoverySubsystem(NodeContext& context)
     : context_(context), hold_(context.services().get<LogDirectories>().deletion_hold()) {
-  context.services().provide(*this);
+  context.services().provide(guard_);
   context.metrics().gauge("kafka_server_KafkaServer", "UnconfirmedRestore", {},
                           [this] { return hold_.awaits_confirmation() ? 1.0 : 0.0; });
 }
@@ -61,36 +57,9 @@ void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone do
     session_->add_listener(*this);
     begin_round();
   });
-  must_skip_producer_ids_ = !stamp_.peers.empty();
-  prepare_producer_ids(std::move(check));
-}
-
-void RecoverySubsystem::prepare_producer_ids(Function<void(Status)> done) {
-  if (!must_skip_producer_ids_ || session_ == nullptr) return done({});
-  skip_lost_producer_ids(*session_, stamp_.producer_id_max, context_.ports().random.next(),
-                         scope_.bind([this, done = std::move(done)](const Status& status) mutable {
-                           must_skip_producer_ids_ = !status;
-                           done(status);
-                         }));
-}
-
-// A late response of an earlier controller must not replace the stamp of its successor.
-void RecoverySubsystem::store(const TermStamp& stamp, Task done) {
-  if (session_ == nullptr || durable_term_.covers(stamp)) return done();
-  if (!stamp_.term.covers(stamp) && stamp.epoch() >= stamp_.term.epoch()) {
-    stamp_.term = stamp;
-    must_compare_ = must_compare_ || context_.loop().now() < doubts_terms_until_;
-  }
-  auto& directories = context_.services().get<LogDirectories>();
-  auto written = [this, &directories, stored = stamp_.term,
-                  done = std::move(done)](const Status& status) mutable {
-    if (status) durable_term_ = stored;
-    if (status || std::ranges::none_of(directories.directories(), may_take_records)) return done();
-    scope_.call_after(kStampPauseMin, [this, stored, done = std::move(done)]() mutable {
-      store(stored, std::move(done));
-    });
-  };
-  directories.store_stamp(stamp_, scope_.bind(std::move(written)));
+  pause_.begin(stamp_.peers);
+  if (!stamp_.peers.empty()) guard_.on_restarted();
+  guard_.prepare_producer_ids(std::move(check));
 }
 
 void RecoverySubsystem::start() {
@@ -107,8 +76,9 @@ void RecoverySubsystem::watch_control_requests() {
 }
 
 void RecoverySubsystem::tick() {
-  if (hold_.has_unconfirmed_report() && !hold_.awaits_confirmation() && session_ != nullptr &&
-      session_->is_connected())
+  if (session_ == nullptr) return;
+  pause_.tick(stamp_.peers, generation_.number);
+  if (hold_.has_unconfirmed_report() && !hold_.awaits_confirmation() && session_->is_connected())
     hold_deletions(*session_, hold_.reported_generation(), [](const Status& status) {
       if (!status)
         log_error_every(Duration::seconds(30), "Cannot record the restore of ZooKeeper: {}",
@@ -124,11 +94,9 @@ void RecoverySubsystem::on_change() {
 
 // The other listeners act only when their reads have completed, so the hold precedes them.
 void RecoverySubsystem::on_session(SessionEvent event) {
-  untrusted_until_ = ControllerEpoch(INT32_MAX);
-  ended_term_ = {};
-  if (event != SessionEvent::established && event != SessionEvent::reconnected) return;
-  must_skip_producer_ids_ = true;
-  doubts_terms_until_ = context_.loop().now() + Duration::millis(session_->session_timeout_ms());
+  if (event != SessionEvent::established && event != SessionEvent::reconnected)
+    return guard_.on_disconnected();
+  guard_.on_reconnected(Duration::millis(session_->session_timeout_ms()));
   if (!hold_.is_active()) hold_.set(DeletionHold::State::checking);
   must_compare_ = true;
   begin_round();
@@ -136,7 +104,10 @@ void RecoverySubsystem::on_session(SessionEvent event) {
 
 void RecoverySubsystem::on_watch(WatchEvent, const std::string& path) {
   if (path == znodes::kProducerIdBlock) watch_producer_ids();
-  if (path != znodes::kGeneration) return;
+  if (path == znodes::kGeneration) compare_soon();
+}
+
+void RecoverySubsystem::compare_soon() {
   must_compare_ = true;
   on_change();
 }
@@ -149,10 +120,6 @@ void RecoverySubsystem::watch_producer_ids() {
                   stamp_.producer_id_max = block->last;
                   on_change();
                 }));
-}
-
-std::string RecoverySubsystem::stamp_path() const {
-  return znodes::child_path(znodes::kStamps, std::to_string(context_.self().value));
 }
 
 void RecoverySubsystem::begin_round() {
@@ -173,7 +140,8 @@ void RecoverySubsystem::begin_round() {
 
 void RecoverySubsystem::read(const TermStamp& term, bool has_recovered) {
   read_znodes(*session_,
-              {stamp_path(), std::string(znodes::kGeneration), znodes::term_stamp_path(term)},
+              {znodes::stamp_path(context_.self()), std::string(znodes::kGeneration),
+               znodes::term_stamp_path(term)},
               round_.bind([this, term, has_recovered](const Result<StoredZnodes>& now) {
                 now ? compare(*now, term, has_recovered) : end_round(now.error());
               }));
@@ -181,7 +149,8 @@ void RecoverySubsystem::read(const TermStamp& term, bool has_recovered) {
 
 void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
                                 bool has_recovered) {
-  const int64_t count = number_in<int64_t>(now[0].data.value_or("")).value_or(0);
+  const std::string text = now[0].data.value_or("");
+  const int64_t count = number_in<int64_t>(text.substr(0, text.find(' '))).value_or(0);
   const bool has_stamp = !stamp_.peers.empty();
   const BrokerId self = context_.self();
   const Result<znodes::Generation> generation = znodes::parse_generation(now[1].data.value_or(""));
@@ -192,7 +161,7 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
   const bool is_term_lost =
       !has_just_reported && znodes::lacks_term_stamp(now[2].data.value_or(""), term);
   const bool is_stamp_lost = has_stamp && (count < stamp_.count || is_term_lost);
-  if (has_recovered || !is_stamp_lost) untrusted_until_ = ended_term_;
+  if (has_recovered || !is_stamp_lost) guard_.on_compared();
   if (!generation) return end_round(generation.error());
   generation_ = *generation;
   // No other broker knew of this one, or one of its disks was offline when it reported.
@@ -241,8 +210,7 @@ void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
         std::make_unique<MetadataRecovery>(*session_, *std::move(logs), std::move(settings));
     recovery_->run([this](const Status& status) {
       if (!status) return end_round(status);
-      ended_term_ = recovery_->ended_term();
-      stamp_.term = durable_term_ = {};
+      guard_.on_recovered(recovery_->ended_term());
       read({}, true);
     });
   };
@@ -267,7 +235,8 @@ void RecoverySubsystem::raise_stamp() {
   for (const BrokerView& broker : view->brokers()) stamp_.peers.insert(broker.id);
   auto written = [this, term = stamp_.term](const MultiResult& result) {
     if (result.outcome != ZkOutcome::ok)
-      return end_round(zookeeper_error("write", stamp_path(), result.outcome));
+      return end_round(
+          zookeeper_error("write", znodes::stamp_path(context_.self()), result.outcome));
     stamp_znode_.stat.version = stamp_znode_.exists ? stamp_znode_.stat.version + 1 : 0;
     stamp_znode_.exists = true;
     ++stamp_.count;
@@ -281,7 +250,7 @@ void RecoverySubsystem::raise_stamp() {
         }));
     end_round({});
   };
-  std::vector ops{stamp_znode_.put(std::to_string(stamp_.count + 1))};
+  std::vector ops{stamp_znode_.put(std::to_string(stamp_.count + 1).append(pause_.stamp_suffix()))};
   // The first stamp after a recovery must not hide a second restore of the same backup.
   if (generation_.number > 0)
     ops.push_back(ZkOp::check(std::string(znodes::kGeneration), kAnyVersion));
@@ -317,6 +286,8 @@ void RecoverySubsystem::stop(Task done) {
   StepDone close = [this, done = std::move(done)](const Status&) mutable {
     scope_.close();
     round_.close();
+    guard_.stop();
+    pause_.stop();
     recovery_.reset();
     if (session_ != nullptr) std::exchange(session_, nullptr)->remove_listener(*this);
     done();

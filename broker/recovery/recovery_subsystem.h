@@ -1,10 +1,10 @@
 // The subsystem that notices a restored ZooKeeper, and recovers from it.
 #pragma once
 
-#include <atomic>
 #include <memory>
 
-#include "broker/replica/restore_guard.h"
+#include "broker/recovery/retention_pause.h"
+#include "broker/recovery/stamp_guard.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/recovery/metadata_recovery.h"
 
@@ -17,7 +17,7 @@ class FetchWaiter;
 // ZooKeeper at the start and after each reconnection. If ZooKeeper is behind, or the cluster awaits
 // this broker, it runs a MetadataRecovery. It also sets the DeletionHold. The node owns it and
 // calls it on the coordination loop.
-class RecoverySubsystem final : public Subsystem, public RestoreGuard, private ZookeeperListener {
+class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
  public:
   explicit RecoverySubsystem(NodeContext& context);
   ~RecoverySubsystem() override;
@@ -34,18 +34,12 @@ class RecoverySubsystem final : public Subsystem, public RestoreGuard, private Z
   void stop(Task done) override;
 
  private:
-  bool may_obey(ControllerEpoch controller) const override {
-    return controller > untrusted_until_.load();
-  }
-  int64_t term() const override { return durable_term_.term; }
-  void store(const TermStamp& stamp, Task done) override;
-  void prepare_producer_ids(Function<void(Status)> done) override;
-
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
   void watch_control_requests();
   void watch_producer_ids();
   void on_change();
+  void compare_soon();
 
   // The steps of one round. A session event abandons the round, and begins a new one.
   void begin_round();
@@ -55,19 +49,14 @@ class RecoverySubsystem final : public Subsystem, public RestoreGuard, private Z
   void raise_stamp();
   void end_round(const Status& status);
 
-  std::string stamp_path() const;
   Problems restore_problems() const;
 
   NodeContext& context_;
   DeletionHold& hold_;
   ZookeeperSession* session_ = nullptr;
   MetadataStamp stamp_;
-  TermStamp durable_term_;
-  ControllerEpoch ended_term_;  // by a recovery on the current connection
-  std::atomic<ControllerEpoch> untrusted_until_{ControllerEpoch(INT32_MAX)};
-  // A controller of a lost history can go on sending its requests until its session has expired.
-  MonoTime doubts_terms_until_;
-  bool must_skip_producer_ids_ = false;
+  StampGuard guard_{context_, stamp_, [this] { compare_soon(); }};
+  RetentionPause pause_{context_};
   StoredZnode stamp_znode_;
   znodes::Generation generation_;
   Status last_round_;

@@ -92,7 +92,7 @@ Result<Offset> RemoteRetention::justified_start(const Manifest& manifest, const 
       rest, {config.retention_ms, config.retention_bytes}, local_only_bytes(facts, manifest.end),
       file_.context().loop.wall_now(), file_.pages());
   if (!retained) return retained;
-  if (file_.context().hold().is_active())
+  if (file_.context().hold().holds_retention())
     return std::max(start, std::min(*retained, facts.log_start));
   // The high watermark of a new leader may still be below the end of the remote log.
   return std::max(start, std::min(*retained, facts.high_watermark));
@@ -201,7 +201,7 @@ Status RemoteRetention::make_room(const TierFacts& facts) {
   const ManifestPtr manifest = file_.manifest();
   const PartitionTier tier(file_.partition());
   Status status = tier.check_leading(file_.epoch());
-  if (!status || facts.conflict != ConfigConflict::none || file_.context().hold().is_active())
+  if (!status || facts.conflict != ConfigConflict::none || file_.context().hold().holds_retention())
     return status;
   if (!facts.config->remote_storage_enable)
     return facts.config->remote_log_delete_on_disable && may_purge_without_write(*manifest, facts)

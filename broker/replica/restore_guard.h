@@ -7,7 +7,7 @@
 
 namespace quokka {
 
-// RecoverySubsystem implements it. Methods and callbacks run on the coordination loop, except for
+// StampGuard implements it. Methods and callbacks run on the coordination loop, except for
 // may_obey(). A callback may run inline.
 class RestoreGuard {
  public:

@@ -123,8 +123,7 @@ void MetadataRecovery::edit_generation(Function<void(znodes::Generation&)> chang
     return ops;
   };
   edit({std::string(znodes::kGeneration), std::string(znodes::kControllerEpoch),
-        std::string(znodes::kController),
-        znodes::child_path(znodes::kStamps, std::to_string(logs_.broker.value))},
+        std::string(znodes::kController), znodes::stamp_path(logs_.broker)},
        std::move(write), std::move(done));
 }
 

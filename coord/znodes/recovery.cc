@@ -42,6 +42,10 @@ Result<Generation> parse_generation(std::string_view text) {
   return generation;
 }
 
+std::string stamp_path(BrokerId broker) {
+  return std::string(kStamps) + "/" + std::to_string(broker.value);
+}
+
 std::string term_stamp_path(const TermStamp& stamp) {
   return "/cluster/quokka_terms/" + std::to_string(stamp.epoch().value % 1024);
 }

@@ -4,7 +4,7 @@
 //   /cluster/quokka_generation   {"version":1,"generation":<number>,"members":[<broker id>,...],
 //                                 "reported":[<broker id>,...],"applied":<0|1>,"confirmed":<0|1>,
 //                                 "ahead":[<broker id>,...]}
-//   /cluster/quokka_stamps/<id>  <count>
+//   /cluster/quokka_stamps/<id>  <count>[ settled]
 //   /cluster/quokka_terms/<slot> {"version":1,"term":<term>,"count":<count>}
 //   /cluster/quokka_controllers  {"version":1,"first_epoch":<epoch>,"last_epoch":<epoch>}
 #pragma once
@@ -41,6 +41,8 @@ struct Generation {
 std::string encode(const Generation& generation);
 // An empty text yields the default value.
 Result<Generation> parse_generation(std::string_view text);
+
+std::string stamp_path(BrokerId broker);
 
 // Terms reuse their znodes after 1,024 elections.
 std::string term_stamp_path(const TermStamp& stamp);

@@ -121,9 +121,7 @@ void RestoreWorld::begin() {
     if (topic != topics_.back()) admin_.create_topic(topic, configs_of(topic));
   }
   // One recent record protects all later ones from retention, so some seeds have none.
-  int64_t old_percent = draw_.one_in(3) ? 100 : draw_.between(0, 80);
-  // A stale broker that runs alone cannot know a newer retention, and would delete its own records.
-  if (has_stale_start_) old_percent = 0;
+  const int64_t old_percent = draw_.one_in(3) ? 100 : draw_.between(0, 80);
   for (int id = 1; id <= 2; ++id)
     producers_.push_back(
         std::make_unique<ShortLivedProducers>(cluster_, checker_, id, old_percent));

@@ -111,5 +111,29 @@ TEST_F(StampsTest, ABrokerThatWasGivenUpJoinsTheIsrsOfRebuiltTopicsWhenItReturns
   settle();
 }
 
+TEST_F(StampsTest, RetentionWaitsForAnAbsentBrokerOnlyAfterAllHaveFailed) {
+  const TopicPartition tp = cluster_.partitions().front();
+  BrokerMachine& own = cluster_.broker(cluster_.state(tp).isr.front());
+  BrokerMachine& absent = cluster_.broker(cluster_.state(tp).isr.back());
+  const auto is_paused_soon = [&] {
+    cluster_.run_for(Duration::seconds(8));
+    return replica_on(own, tp)->log()->health()->deletion_hold().holds_retention();
+  };
+  absent.kill();
+  own.kill();
+  own.start();
+  EXPECT_FALSE(is_paused_soon()) << "a third broker has kept running";
+  for (const auto& each : cluster_.brokers) each->kill();
+  for (const auto& each : cluster_.brokers)
+    if (each.get() != &absent) each->start();
+  EXPECT_TRUE(is_paused_soon());
+  own.set_room(kRestoredLogDir, 10'000, 1'000'000);
+  EXPECT_FALSE(is_paused_soon()) << "the disk is filling";
+  own.set_room(kRestoredLogDir, -1, 1'000'000);
+  EXPECT_TRUE(is_paused_soon());
+  absent.start();
+  EXPECT_FALSE(is_paused_soon());
+}
+
 }  // namespace
 }  // namespace quokka::simulation
