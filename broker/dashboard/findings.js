@@ -51,6 +51,7 @@ const TITLES = {
   'restore-awaits-brokers': 'A restore of ZooKeeper waits for brokers',
   'restore-unconfirmed': 'A restore of ZooKeeper needs confirmation',
   'restore-plan-pending': 'The effects of confirming the restore are not known yet',
+  'retention-paused': 'Retention waits for an absent broker',
   'restore-would-delete': 'Confirming the restore would delete data',
   'retention-held-by-timestamp': 'Retention is blocked',
   'share-session-limit': 'Too many share sessions',

@@ -144,7 +144,7 @@ FetchLane& LinkFetcher::lane_for(const MirroredPartition& partition, const HostP
 
 // Only a source that has just proved to have the mirror's records may delete some.
 void LinkFetcher::follow_start(MirroredPartition& partition) const {
-  const bool is_held = context_.services().get<LogDirectories>().deletion_hold().is_active();
+  const bool is_held = context_.services().get<LogDirectories>().deletion_hold().holds_retention();
   const Offset start = link_->options.follows_deletions && !is_held ? partition.source_start
                                                                     : partition.first_offset;
   if (start > partition.followed_start && partition.is_wanted &&

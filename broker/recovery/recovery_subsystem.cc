@@ -77,7 +77,7 @@ void RecoverySubsystem::watch_control_requests() {
 
 void RecoverySubsystem::tick() {
   if (session_ == nullptr) return;
-  pause_.tick(stamp_.peers, generation_.number);
+  pause_.tick(generation_.number);
   if (hold_.has_unconfirmed_report() && !hold_.awaits_confirmation() && session_->is_connected())
     hold_deletions(*session_, hold_.reported_generation(), [](const Status& status) {
       if (!status)
@@ -161,7 +161,7 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
   const bool is_term_lost =
       !has_just_reported && znodes::lacks_term_stamp(now[2].data.value_or(""), term);
   const bool is_stamp_lost = has_stamp && (count < stamp_.count || is_term_lost);
-  if (has_recovered || !is_stamp_lost) guard_.on_compared();
+  if (!must_compare_ && (has_recovered || !is_stamp_lost)) guard_.on_compared();
   if (!generation) return end_round(generation.error());
   generation_ = *generation;
   // No other broker knew of this one, or one of its disks was offline when it reported.
@@ -175,8 +175,10 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
     log_error(
         "ZooKeeper was restored from a backup, or has lost data. Nothing is deleted until you "
         "have checked the configs and run `quokka confirm-restore --bootstrap-server HOST:PORT`");
-  if (!is_held && hold_.awaits_confirmation())
+  if (!is_held && hold_.awaits_confirmation()) {
     log_info("The restore of ZooKeeper is confirmed, so deletions resume");
+    pause_.end();
+  }
   hold_.set_confirmed_generation(generation_.number - (generation_.is_confirmed ? 0 : 1));
   hold_.set(is_held ? DeletionHold::State::unconfirmed : DeletionHold::State::released);
   if (is_ahead || generation_.awaits(self))
@@ -320,7 +322,8 @@ Problems RecoverySubsystem::restore_problems() const {
 }
 
 void RecoverySubsystem::find_problems(const Question& question, Function<void(Problems)> done) {
-  if (question.group || question.client || !hold_.is_active()) return done({});
+  if (question.group || question.client) return done({});
+  if (!hold_.is_active()) return done(pause_.problems());
   if (!last_round_)
     return done(
         {{"restore-awaits-brokers", Severity::error,

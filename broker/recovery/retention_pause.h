@@ -3,8 +3,10 @@
 
 #include <set>
 #include <string_view>
+#include <vector>
 
 #include "broker/subsystem/node_context.h"
+#include "coord/causes/problem.h"
 #include "coord/recovery/znode_transaction.h"
 
 namespace quokka {
@@ -26,16 +28,20 @@ class RetentionPause {
   // Must precede the loading of the logs.
   void begin(std::set<BrokerId> peers);
   // `generation` is the latest one that the DeletionHold reflects.
-  void tick(const std::set<BrokerId>& peers, int32_t generation);
+  void tick(int32_t generation);
+  // An operator has confirmed the configs.
+  void end();
   void stop() { scope_.close(); }
 
   // Returns the text that follows the count in this broker's stamp znode.
   std::string_view stamp_suffix() const { return is_over_ ? kSettled : ""; }
+  Problems problems() const;
 
  private:
   static constexpr std::string_view kSettled = " settled";
 
-  void on_stamps(const std::vector<BrokerId>& asked, const StoredZnodes& stamps);
+  void on_stamps(const std::vector<BrokerId>& asked, const StoredZnodes& found);
+  std::vector<BrokerId> silent_peers() const;
   void update_hold();
 
   NodeContext& context_;
@@ -43,6 +49,7 @@ class RetentionPause {
   std::set<BrokerId> peers_, heard_;
   MonoTime began_;
   size_t next_ = 0;  // Each tick asks only a few of the peers, beginning with this one.
+  bool knows_peers_ = false;
   bool is_over_ = false;
   Scope scope_;
 };

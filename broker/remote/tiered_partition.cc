@@ -87,10 +87,13 @@ Status TieredPartition::count_held_records() {
   const bool counts =
       context_.hold().awaits_confirmation() && facts.role == TierFacts::Role::leader;
   if (writer_ && counts) held = writer_->preview(facts);
-  if (!held) return held.error();
+  const bool uses_store = wanted->remote_storage_enable || wanted->remote_log_delete_on_disable;
+  const bool is_counted =
+      held && counts && (writer_ ? writer_->manifest() != nullptr : !uses_store);
   const MutexLock lock(mutex_);
+  counted_under_ = is_counted ? wanted : nullptr;
+  if (!held) return held.error();
   held_records_ = *std::move(held);
-  counted_under_ = counts && (!writer_ || writer_->manifest()) ? wanted : nullptr;
   return {};
 }
 

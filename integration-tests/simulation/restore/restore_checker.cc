@@ -74,15 +74,16 @@ std::string RestoreChecker::unrest() const {
 bool RestoreChecker::has_diverged(const TopicPartition& tp) const {
   znodes::Topic topic = cluster_.topic(tp.topic);
   RecordsOnDisk seen;
-  size_t longest = 0;
+  std::pair<Offset, size_t> longest;  // the highest log end offset, and the records of that log
   for (const BrokerId id : topic.partitions[tp.partition]) {
     if (topic_id_on(cluster_.broker(id), tp.str()) != topic.id) continue;
     const RecordsOnDisk records = records_on(cluster_.broker(id), tp.str());
-    longest = std::max(longest, records.size());
+    if (const PartitionPtr replica = replica_on(cluster_.broker(id), tp))
+      longest = std::max(longest, {replica->state().log_end, records.size()});
     for (const auto& [offset, record] : records)
       if (seen.emplace(offset, record).first->second != record) return true;
   }
-  return longest < seen.size();
+  return longest.second < seen.size();
 }
 
 RecordsOnDisk RestoreChecker::leader_records(const TopicPartition& tp) const {

@@ -26,7 +26,7 @@ class RestoreChecker {
   std::string broker_unrest() const;
   // The same, and every partition must have a leader and all its replicas in sync.
   std::string unrest() const;
-  // True if no replica has the records of all others.
+  // True if a replica has a record that the one with the highest log end offset lacks.
   bool has_diverged(const TopicPartition& tp) const;
   // Returns the records from the leader's log start offset on.
   RecordsOnDisk leader_records(const TopicPartition& tp) const;
