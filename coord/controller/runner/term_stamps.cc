@@ -4,6 +4,7 @@
 
 #include "coord/controller/runner/shell.h"
 #include "coord/session/compare_and_set.h"
+#include "coord/znodes/paths.h"
 #include "coord/znodes/recovery.h"
 
 namespace quokka {
