@@ -40,8 +40,10 @@ LogComparison LogInquiries::compare(const TopicPartition& tp) const {
 
 RestoreComparison LogInquiries::compare_restored(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
-  // A stale replica can only have come to lead through an outage.
-  const bool may_have_stale_leader = partition.state->eligibility.outage_epoch.value >= 0;
+  // A stale replica can only have committed records after an outage, or without the others.
+  const auto is_ahead = [this](BrokerId id) { return generation_.ahead.contains(id); };
+  const bool may_have_stale_leader = partition.state->eligibility.outage_epoch.value >= 0 ||
+                                     std::ranges::none_of(partition.state->isr, is_ahead);
   return {intersection(partition.assignment.replicas, picture_.online(tp, partition)),
           find(tp)->logs, may_have_stale_leader ? generation_.ahead : std::set<BrokerId>()};
 }
@@ -134,6 +136,7 @@ std::vector<ReportedLog> LogInquiries::ranked_logs(const TopicPartition& tp) con
 }
 
 bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log) {
+  if (responders_) responders_->insert(broker);
   // Apache Kafka answers without a word about its log, which may have later epochs.
   if (log.newest_epoch.value >= 0 || log.integrity != LogIntegrity::unknown)
     reporters_.insert(broker);

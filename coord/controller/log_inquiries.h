@@ -67,6 +67,11 @@ class LogInquiries {
   // it has added them, except for Kafka and earlier releases, which only have to register.
   Replicas awaited_brokers() const;
 
+  // This broker has only just connected to ZooKeeper. A registration may
+  // then come from a backup, and its broker may have led in epochs that ZooKeeper has lost.
+  void doubt_registrations() { responders_.emplace(); }
+  bool is_doubted(BrokerId id) const { return responders_ && !responders_->contains(id); }
+
   // The partition must have a state.
   void begin(const TopicPartition& tp, bool is_restored);
   // Begins, continues or abandons the partition's inquiry according to its live replicas. Call it
@@ -111,6 +116,7 @@ class LogInquiries {
   std::map<TopicPartition, LogInquiry> inquiries_;
   znodes::Generation generation_;
   std::set<BrokerId> reporters_;  // the brokers that have reported logs since they registered
+  std::optional<std::set<BrokerId>> responders_;  // since doubt_registrations()
 };
 
 // ELIGIBLE_LEADERS_NOT_AVAILABLE, for requests about a partition that has an inquiry.

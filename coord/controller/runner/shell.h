@@ -222,6 +222,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   ControllerEpoch epoch_;
   int32_t epoch_version_ = -1;
   TermStamp term_stamp_;      // as written last
+  uint64_t view_when_connected_ = ports_.view.get()->revision();
+  MonoTime connected_at_ = ports_.loop.now();
   bool has_reconnected_ = false;  // since the stamp was last checked
   ZnodeData controller_run_;  // as read before the latest attempt to win; nullopt if the znode is missing
   std::optional<int32_t> generation_to_apply_;  // until the first event of the term is over

@@ -37,5 +37,20 @@ TEST(TermStamps, AControllerThatOutlastsARestoreEndsItsTermBeforeItActs) {
   EXPECT_EQ(cluster.zookeeper.data(path), backup);
 }
 
+// A backup can revive the session of a broker that was cut off while the others went on.
+TEST(TermStamps, AFailoverFromABrokerThatWasSilentSinceAReconnectionAvoidsItsEpochs) {
+  RunnerCluster cluster;
+  for (const int32_t id : {1, 2, 3}) cluster.start(id);
+  cluster.create_topic("t", {{2, 1, 3}});
+  cluster.nodes.at(1)->session->disconnect();
+  cluster.nodes.at(1)->session->reconnect();
+  cluster.loop.run_ready();
+  cluster.kill(2);
+  const LeaderEpoch skipped = cluster.state("t", 0).leader_epoch;
+  EXPECT_GE(skipped, LeaderEpoch(100));
+  cluster.kill(3);
+  EXPECT_EQ(cluster.state("t", 0).leader_epoch, skipped.next());
+}
+
 }  // namespace
 }  // namespace quokka::term_stamps_test
