@@ -198,12 +198,12 @@ void ControllerCore::propose(Effects& effects, Proposal proposal) {
   const bool ends_outage =
       proposal.state.leader.value >= 0 &&
       (is_restored || (before.state && before.state->leader.value < 0 && replicas.size() > 1));
-  const bool drops_doubted =
-      before.state && proposal.state.leader.value >= 0 &&
-      proposal.state.leader_epoch > before.state->leader_epoch &&
-      std::ranges::any_of(difference(before.state->isr, proposal.state.isr),
-                          [this](BrokerId id) { return inquiries_.is_doubted(id); });
-  if ((ends_outage || drops_doubted) && guard_on("H21 k"))
+  const bool may_reuse_epoch = before.state && proposal.state.leader.value >= 0 &&
+                               proposal.state.leader_epoch > before.state->leader_epoch &&
+                               std::ranges::any_of(before.state->isr, [this](BrokerId id) {
+                                 return inquiries_.is_doubted(id);
+                               });
+  if ((ends_outage || may_reuse_epoch) && guard_on("H21 k"))
     proposal.state.leader_epoch = epoch_after_outage(proposal.state, replicas, is_restored);
   if (ends_outage) proposal.state.eligibility.outage_epoch = proposal.state.leader_epoch;
   proposal.state.controller_epoch = epoch_;

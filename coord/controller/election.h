@@ -61,7 +61,7 @@ Replicas difference(const Replicas& replicas, const Replicas& removed);
 // "1,2,3"
 std::string str(const Replicas& replicas);
 
-// Returns the leader epoch for `elected`, which ends an outage of all in-sync replicas. ZooKeeper may have been restored without any live broker
+// Returns the leader epoch for `elected`, after an outage or beside a doubted replica. ZooKeeper may have been restored without any live broker
 // knowing it, and two leaders in one epoch could write different records that followers would take for equal. So each replica takes such epochs
 // from blocks of its own. A known restore also skips all epochs that an absent replica can plausibly have.
 LeaderEpoch epoch_after_outage(const LeaderAndIsr& elected, const Replicas& replicas, bool is_restored);

@@ -69,7 +69,10 @@ class LogInquiries {
 
   // This broker has only just connected to ZooKeeper. A registration may
   // then come from a backup, and its broker may have led in epochs that ZooKeeper has lost.
-  void doubt_registrations() { responders_.emplace(); }
+  void doubt_registrations(bool doubts) {
+    responders_.reset();
+    if (doubts) responders_.emplace();
+  }
   bool is_doubted(BrokerId id) const { return responders_ && !responders_->contains(id); }
 
   // The partition must have a state.

@@ -185,6 +185,9 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   // ---- The stamp of this term (term_stamps.cc)
   bool needs_term_stamp(const Effects& effects) const;
   void raise_term_stamp(Task then);
+  // By then, the registrations that a backup has brought back have expired.
+  Duration doubt_duration() const;
+  void doubt_registrations();
 
   // ---- Requests (shell_requests.cc)
   template <class Answer, class Told>
@@ -244,7 +247,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::optional<MonoTime> brokers_since_;  // it began then, and is about brokers
   Task refuse_current_;
   Function<bool(Effects&)> answer_current_;  // true: given
-  Scope::Timer tick_timer_{term_}, inquiry_timer_{term_}, metadata_timer_{term_};
+  Scope::Timer tick_timer_{term_}, inquiry_timer_{term_}, metadata_timer_{term_}, doubt_timer_{term_};
   MonoTime next_metadata_at_;  // postponed metadata waits until then
   Scope audits_{ports_.loop};
   TopicWaits waits_;

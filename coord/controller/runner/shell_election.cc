@@ -55,7 +55,7 @@ void ControllerRunner::Shell::stand_for_election() {
 void ControllerRunner::Shell::on_session(SessionEvent event) {
   view_when_connected_ = ports_.view.get()->revision();
   connected_at_ = ports_.loop.now();
-  if (core_) core_->doubt_registrations();
+  if (core_) doubt_registrations();
   switch (event) {
     case SessionEvent::expired:
       // /controller went with the session; somebody else may be elected already.

@@ -217,8 +217,8 @@ std::optional<LeaderAndIsr> ControllerRunner::Shell::remembered_state(const Topi
 void ControllerRunner::Shell::begin_core(std::shared_ptr<Reading> reading) {
   core_ = std::make_unique<ControllerCore>(config_.controller);
   // An earlier controller may have failed before the sessions of a backup expired.
-  const bool is_early = ports_.loop.now() - connected_at_ < Duration::millis(int64_t{2} * ports_.session.session_timeout_ms());
-  if (is_early || ports_.view.get()->revision() == view_when_connected_) core_->doubt_registrations();
+  const bool is_early = ports_.loop.now() - connected_at_ < doubt_duration();
+  if (is_early || ports_.view.get()->revision() == view_when_connected_) doubt_registrations();
   deltas_.emplace(ports_.view.get());
   log_info("The controller of epoch {} has read {} brokers, {} topics and the states of {} partitions", epoch_, reading->elected.brokers.size(),
            reading->elected.topics.size(), reading->elected.states.size());

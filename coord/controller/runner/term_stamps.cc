@@ -1,4 +1,4 @@
-// Writes the controller's TermStamp, which it sends to the leaders together with their roles.
+// The controller's precautions against an unnoticed restore of ZooKeeper, mainly its TermStamp.
 #include <algorithm>
 #include <utility>
 
@@ -40,6 +40,17 @@ void ControllerRunner::Shell::raise_term_stamp(Task then) {
   };
   compare_and_set(ports_.session, znodes::term_stamp_path(next), raise, in_term(std::move(written)),
                   {.if_session_expires = Error{ErrorCode::REQUEST_TIMED_OUT, {}}});
+}
+
+// Other brokers may have longer session timeouts, which ZooKeeper limits to 40 s by default.
+Duration ControllerRunner::Shell::doubt_duration() const {
+  return std::max(Duration::seconds(60),
+                  Duration::millis(int64_t{2} * ports_.session.session_timeout_ms()));
+}
+
+void ControllerRunner::Shell::doubt_registrations() {
+  core_->doubt_registrations(true);
+  doubt_timer_.call_after(doubt_duration(), [this] { core_->doubt_registrations(false); });
 }
 
 }  // namespace quokka

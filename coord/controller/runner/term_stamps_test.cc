@@ -48,6 +48,9 @@ TEST(TermStamps, AFailoverFromABrokerThatWasSilentSinceAReconnectionAvoidsItsEpo
   cluster.kill(2);
   const LeaderEpoch skipped = cluster.state("t", 0).leader_epoch;
   EXPECT_GE(skipped, LeaderEpoch(100));
+  cluster.nodes.at(1)->session->disconnect();
+  cluster.nodes.at(1)->session->reconnect();
+  cluster.loop.advance(Duration::seconds(120));
   cluster.kill(3);
   EXPECT_EQ(cluster.state("t", 0).leader_epoch, skipped.next());
 }
