@@ -77,9 +77,11 @@ bool RestoreChecker::has_diverged(const TopicPartition& tp) const {
   std::pair<Offset, size_t> longest;  // the highest log end offset, and the records of that log
   for (const BrokerId id : topic.partitions[tp.partition]) {
     if (topic_id_on(cluster_.broker(id), tp.str()) != topic.id) continue;
-    const RecordsOnDisk records = records_on(cluster_.broker(id), tp.str());
-    if (const PartitionPtr replica = replica_on(cluster_.broker(id), tp))
-      longest = std::max(longest, {replica->state().log_end, records.size()});
+    const PartitionPtr replica = replica_on(cluster_.broker(id), tp);
+    if (!replica) continue;
+    RecordsOnDisk records = records_on(cluster_.broker(id), tp.str());
+    records.erase(records.begin(), records.lower_bound(replica->state().log_start));
+    longest = std::max(longest, {replica->state().log_end, records.size()});
     for (const auto& [offset, record] : records)
       if (seen.emplace(offset, record).first->second != record) return true;
   }
