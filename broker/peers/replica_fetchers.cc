@@ -265,9 +265,12 @@ std::optional<FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartiti
   // If the partition was synced between these two calls, nothing else would wake this fetcher.
   if (!from && !await_sync(followed)) from = followed.partition->follower().fetch_from();
   if (!from) return std::nullopt;
-  if (from->has_no_epochs && !followed.begun) {
+  if (from->has_doubtful_start || (from->has_no_epochs && !followed.begun)) {
     followed.sent = *from;
-    truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.truncate_without_epochs(epoch); });
+    followed.truncating = true;
+    // A direct call could replace the connection that the caller holds.
+    if (from->has_doubtful_start) scope_.post([this, name, turn = followed.turn, epoch = from->leader_epoch] { ask_bounds(name, turn, epoch); });
+    else truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.truncate_without_epochs(epoch); });
     return std::nullopt;
   }
   if (!followed.caught_up && ports_.throttle.holds_back(name.topic, name.partition, now, is_throttled_new_replica(followed))) {
@@ -634,9 +637,9 @@ void ReplicaFetchers::Fetcher::ask_bounds(const TopicPartition& name, uint64_t t
       if (still == nullptr) return;
       if (!earliest) return give_up_cutting(*still);
       if (std::exchange(still->was_out_of_range, true)) rest(*still);  // the cut before this one did not help
-      log_warn_every(Duration::seconds(10),
-                     "The fetch offset of {} is out of range: the leader's log has offsets [{}, {}). Resetting the fetch offset", name, *earliest,
-                     latest);
+      if (!still->sent.has_doubtful_start)
+        log_warn_every(Duration::seconds(10), "The fetch offset of {} is out of range: the leader's log has offsets [{}, {}). Resetting the fetch offset",
+                       name, *earliest, latest);
       truncate(name, *still, [start = *earliest, latest](PartitionFollower& p, LeaderEpoch sent_under) {
         return p.truncate_out_of_range(sent_under, start, latest);
       });

@@ -100,7 +100,17 @@ std::optional<FetchFrom> PartitionFollower::fetch_from() const {
                    forgot_epochs || is_copy ? LeaderEpoch() : last,
                    log.log_start(),
                    (last.value < 0 || forgot_epochs) && log.log_end() > log.high_watermark(),
-                   replica_level(name_, log.files().health()->space().level())};
+                   replica_level(name_, log.files().health()->space().level()),
+                   has_doubtful_start(*following_, log)};
+}
+
+// A log without records and epochs may have diverged from its leader's below its own start. It
+// would then lack the leader's records in between, and they would be lost when this replica leads.
+bool PartitionFollower::has_doubtful_start(const Follower& follower, const Log& log) const {
+  const LeaderEpoch epoch = follower.leader_epoch();
+  return !is_in_isr_ && matched_epoch_.load() != epoch && start_checked_in_.load() != epoch &&
+         log.log_start().value > 0 && log.log_start() == log.log_end() &&
+         log.epochs().latest().value < 0;
 }
 
 bool PartitionFollower::await_sync(AckCallback done) {
@@ -113,6 +123,7 @@ bool PartitionFollower::await_sync(AckCallback done) {
 }
 
 void PartitionFollower::on_in_sync() {
+  is_in_isr_ = true;
   {
     StateLock lock(*log_->mutex);
     Log& log = *log_->log;
@@ -516,10 +527,19 @@ Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
 
 Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start,
                                                 Offset leader_end) {
-  return truncate_uncompacted(sent_under, [&](const Follower& follower, const Log& log) {
+  const auto decide = [&](const Follower& follower, const Log& log) {
+    if (follower.accepts(sent_under) && has_doubtful_start(follower, log) &&
+        leader_start < log.log_start()) {
+      log_->integrity = LogIntegrity::recreated;
+      return Follower::Effects{std::nullopt, leader_start};
+    }
     return follower.on_out_of_range(leader_start, leader_end,
                                     {log.log_start(), log.log_end(), log.high_watermark(), {}});
-  });
+  };
+  Status status = truncate_uncompacted(sent_under, decide);
+  const StateLock lock(*log_->mutex);
+  if (status && log_->log->log_start() <= leader_start) start_checked_in_ = sent_under;
+  return status;
 }
 
 Status PartitionFollower::restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) {

@@ -28,6 +28,8 @@ struct FetchFrom {
   // truncate_without_epochs before the first fetch.
   bool has_no_epochs = false;
   SpaceLevel space = SpaceLevel::ample;  // see replica_level()
+  // Pass the leader's offsets to truncate_out_of_range before the next fetch.
+  bool has_doubtful_start = false;
 };
 
 // Blocks until no log directory has these logs as recreated, except those logs that still are.
@@ -78,8 +80,11 @@ class PartitionFollower {
   bool may_have_missed_purge(Bytes batches, Offset leader_high_watermark) const
       EXCLUDES(*log_->mutex);
 
-  // Pool. Takes PartitionRole::outage_epoch, before the partition takes the role.
-  void set_outage_epoch(LeaderEpoch epoch) { outage_epoch_ = epoch; }
+  // Pool. Takes these facts from a role, before the partition takes that role.
+  void expect_role(LeaderEpoch outage_epoch, bool is_in_isr) {
+    is_in_isr_ = is_in_isr;
+    outage_epoch_ = outage_epoch;
+  }
   // Pool. The controller reports this replica in the ISR of a leader, so its log lacks nothing.
   void on_in_sync() EXCLUDES(*log_->mutex);
   // Pool. A log directory has ceased to hang. Wakes the fetcher.
@@ -110,6 +115,7 @@ class PartitionFollower {
   // The log must not change before quokka-replicas shows whether it is recreated.
   Status store_integrity() EXCLUDES(*log_->mutex);
   Status refuse_if_hanging() const;
+  bool has_doubtful_start(const Follower& follower, const Log& log) const;
   Status on_empty_fetch(LeaderEpoch sent_under, Offset leader_high_watermark,
                         Offset leader_log_start) EXCLUDES(*log_->mutex);
   // Returns FENCED_LEADER_EPOCH unless this broker still follows in the leader epoch of the fetch.
@@ -143,7 +149,8 @@ class PartitionFollower {
   const PartitionLogPtr& log_;
   LogDirectories& directories_;
   Loop& clock_;
-  std::atomic<bool> has_caught_up_{false};
+  std::atomic<bool> has_caught_up_{false}, is_in_isr_{true};
+  std::atomic<LeaderEpoch> start_checked_in_{LeaderEpoch()};
   std::atomic<bool> has_held_log_start_{false};  // It changes under the lock.
   std::atomic<bool> was_recreated_{false};       // The disk may still have the log as recreated.
   std::atomic<LeaderEpoch> outage_epoch_{LeaderEpoch()}, matched_epoch_{LeaderEpoch()};

@@ -223,6 +223,21 @@ TEST(RecordedFacts, TheLoaderLeavesTheTemporaryFileOfAWriteInProgress) {
   EXPECT_EQ(broker.reopen()->stamp.count, 3);
 }
 
+TEST(RecordedFacts, ALogThatDivergesBelowItsStartIsCopiedFromTheLeadersStart) {
+  for (const bool is_in_isr : {false, true}) {
+    Broker broker;
+    broker.follow({kOne, kTwo}, Offset(6), Offset(6));
+    ASSERT_EQ(broker.become(testing::kThree, 2, {testing::kThree, is_in_isr ? kOne : kTwo}),
+              ErrorCode::NONE);
+    PartitionFollower& follower = broker.partition()->follower();
+    ASSERT_TRUE(follower.truncate_diverging(LeaderEpoch(2), {LeaderEpoch(0), Offset(20)}));
+    EXPECT_EQ(follower.fetch_from()->has_doubtful_start, !is_in_isr);
+    ASSERT_TRUE(follower.truncate_out_of_range(LeaderEpoch(2), Offset(2), Offset(20)));
+    EXPECT_EQ(broker.log_end(), Offset(is_in_isr ? 6 : 2));
+    EXPECT_FALSE(follower.fetch_from()->has_doubtful_start);
+  }
+}
+
 TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
   const auto is_kept = [](PartitionView state, int32_t epoch = 2, int64_t high_watermark = 10) {
     LogConfig config;

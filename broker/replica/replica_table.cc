@@ -344,7 +344,7 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
 ErrorCode ReplicaTable::apply_role(const PartitionPtr& partition, const RoleChange& change) {
   const PartitionRole& role = change.role;
   if (role.leader == surroundings_.self) fetchers_.unfollow(change.partition);
-  partition->follower().set_outage_epoch(role.outage_epoch);
+  partition->follower().expect_role(role.outage_epoch, std::ranges::count(role.isr, surroundings_.self) > 0);
   const Result<bool> changed = partition->take_role(role);
   if (changed.code() == Partition::kWriteIsBlocked) {
     postpone_role(*partition, change);
