@@ -98,6 +98,23 @@ TEST_F(EligibleReplicasTest, E1AReplicaThatLeftAfterTheLastCommitLeads) {
   EXPECT_EQ(elr(), "");
 }
 
+TEST_F(EligibleReplicasTest, AnEmptyLogFromBeforeAnUncleanElectionDoesNotWinByItsOffsets) {
+  fail({3, 2, 1});
+  start(3, 50);
+  handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+  ASSERT_EQ(leader(), 3);
+  const LeaderEpoch unclean = states.at(tp_).leader_epoch;
+  fail({3});
+  ReplicaLog& expired = set_log(1, 100);
+  expired.last_epoch = LeaderEpoch(-1);
+  expired.high_watermark = Offset(100);
+  set_log(3, 80, LogIntegrity::unverified).last_epoch = unclean;
+  start(1);
+  start(3);
+  time_out();
+  EXPECT_EQ(leader(), 3);
+}
+
 TEST_F(EligibleReplicasTest, E4TheLastInSyncReplicaIsNotTrustedAfterACrash) {
   fail({3, 2, 1});
   start(1, 50, LogIntegrity::unverified);

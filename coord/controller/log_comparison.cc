@@ -84,6 +84,9 @@ std::optional<BrokerId> LogComparison::winner() const {
   Replicas supersets = responders_;
   std::erase_if(supersets, [&](BrokerId id) {
     const ReplicaLog& other = logs_.at(id);
+    // The offsets of an empty log may stem from the time before an unclean election.
+    const LeaderEpoch outage = state_.eligibility.outage_epoch;
+    if (other.last_epoch.value < 0 && outage.value >= 0 && log.last_epoch >= outage) return true;
     const bool includes_best = log.last_epoch.value < 0 || other.last_epoch == log.last_epoch ||
                                other.high_watermark >= log.end;
     return !includes_best || !ends_before(log, other);

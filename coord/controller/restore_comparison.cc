@@ -9,6 +9,8 @@ namespace {
 
 // Two logs that have a record with the same offset and leader epoch are equal up to that record.
 bool is_prefix(const ReplicaLog& part, const ReplicaLog& whole) {
+  const bool has_no_history = whole.epochs.empty() && whole.start == whole.end;
+  if (has_no_history && part.last_epoch.value >= 0) return false;
   if (whole.epochs.empty() || part.last_epoch.value < 0) return !ends_before(whole, part);
   if (part.end > whole.end) return false;
   const auto later = whole.epochs.lower_bound(part.end);
