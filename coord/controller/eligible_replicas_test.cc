@@ -322,6 +322,15 @@ TEST_F(RestoredStateTest, ALongerLogThatTheRetentionOfTheBackupHasCutDoesNotWin)
   EXPECT_EQ(leader(), 1);
 }
 
+TEST_F(RestoredStateTest, ALogThatBeginsAfterAnothersEndInALaterEpochProvesNothing) {
+  append(3, 600, 5000);
+  ReplicaLog& log = logs.at({BrokerId(3), tp_});
+  log.start = Offset(1000);
+  log.epochs = {{log.start, log.last_epoch}};
+  elect(ControllerEpoch(2));
+  EXPECT_EQ(leader(), -1);
+}
+
 TEST_F(RestoredStateTest, AnUncleanElectionPrefersManyNewRecordsToAFewOldOnes) {
   states.at(tp_).eligibility.outage_epoch = LeaderEpoch(200);
   generation.ahead = {BrokerId(1), BrokerId(2)};

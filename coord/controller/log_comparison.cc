@@ -71,9 +71,14 @@ std::optional<BrokerId> LogComparison::winner() const {
       !in_sync.empty() && !(is_usable && (contains(state_.isr, *best) || has_intact_holder())))
     return in_sync.front();
   if (has_intact_holder()) return best;
+  // The offsets of an empty log may stem from the time before an unclean election.
+  Replicas comparable = responders_;
+  const auto is_empty = [&](BrokerId id) { return logs_.at(id).last_epoch.value < 0; };
+  if (state_.eligibility.outage_epoch.value >= 0 && !std::ranges::all_of(responders_, is_empty))
+    std::erase_if(comparable, is_empty);
   if (!is_usable) {
     if (const Replicas held = unmeasured_of(candidates_); !held.empty()) return held.front();
-    const std::optional<BrokerId> longest = longest_of(replicas_);
+    const std::optional<BrokerId> longest = longest_of(comparable);
     const Replicas others = unmeasured_of(replicas_);
     if (others.empty() || (longest && logs_.at(*longest).end.value > 0)) return longest;
     return others.front();
@@ -81,12 +86,9 @@ std::optional<BrokerId> LogComparison::winner() const {
   // A later epoch alone proves nothing for a replica that is not a candidate: it may have led
   // briefly, and the records that it lacks may have been committed afterwards.
   const ReplicaLog& log = logs_.at(*best);
-  Replicas supersets = responders_;
+  Replicas supersets = comparable;
   std::erase_if(supersets, [&](BrokerId id) {
     const ReplicaLog& other = logs_.at(id);
-    // The offsets of an empty log may stem from the time before an unclean election.
-    const LeaderEpoch outage = state_.eligibility.outage_epoch;
-    if (other.last_epoch.value < 0 && outage.value >= 0 && log.last_epoch >= outage) return true;
     const bool includes_best = log.last_epoch.value < 0 || other.last_epoch == log.last_epoch ||
                                other.high_watermark >= log.end;
     return !includes_best || !ends_before(log, other);

@@ -14,7 +14,8 @@ bool is_prefix(const ReplicaLog& part, const ReplicaLog& whole) {
   if (whole.epochs.empty() || part.last_epoch.value < 0) return !ends_before(whole, part);
   if (part.end > whole.end) return false;
   const auto later = whole.epochs.lower_bound(part.end);
-  if (later == whole.epochs.begin()) return part.last_epoch <= later->second;
+  // Retention has removed the evidence: an earlier epoch may be that of a stale leader.
+  if (later == whole.epochs.begin()) return part.last_epoch == later->second;
   return part.last_epoch == std::prev(later)->second;
 }
 
