@@ -7,6 +7,16 @@
 #include "integration-tests/simulation/link/linked_cluster.h"
 
 namespace quokka::simulation {
+namespace {
+
+// A crash can bring back expired records without their leader epochs.
+Offset comparable_start(const PartitionLog& shared) {
+  const StateLock lock(*shared.mutex);
+  const std::vector<EpochStart>& epochs = shared.log->epochs().entries();
+  return std::max(shared.log->log_start(), epochs.empty() ? Offset(0) : epochs.front().start);
+}
+
+}  // namespace
 
 uint32_t RestoreChecker::on_first_send(const TopicPartition& tp, bool is_old) {
   records_.push_back(
@@ -80,7 +90,7 @@ bool RestoreChecker::has_diverged(const TopicPartition& tp) const {
     const PartitionPtr replica = replica_on(cluster_.broker(id), tp);
     if (!replica) continue;
     RecordsOnDisk records = records_on(cluster_.broker(id), tp.str());
-    records.erase(records.begin(), records.lower_bound(replica->state().log_start));
+    records.erase(records.begin(), records.lower_bound(comparable_start(*replica->log())));
     longest = std::max(longest, {replica->state().log_end, records.size()});
     for (const auto& [offset, record] : records)
       if (seen.emplace(offset, record).first->second != record) return true;
