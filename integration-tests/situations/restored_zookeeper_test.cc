@@ -50,12 +50,21 @@ class RestoredZookeeperTest : public testing::Test {
     start_zookeeper();
     look_anew();
   }
+  // A broker that stopped before it had reconnected to ZooKeeper could not notice the restore.
+  void await_new_stamp(int id) {
+    const auto stamp = [&] { return znodes_->text("/cluster/quokka_stamps/" + std::to_string(id)); };
+    const auto before = stamp();
+    znodes_->write("/brokers/topics/other", R"({"version":1,"partitions":{"0":[1,2,3]}})");
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return stamp() != before; }));
+  }
+
   // Twenty records that the leader of the backup has not got, although that says that it is in sync.
   void write_past_the_backup(bool stops_cleanly = false) {
     KafkaAdmin(cluster_.bootstrap()).create_topic_and_wait("orders", 1, 3);
     produce(20);
     back_up();
     preferred_ = state()->leader.value;
+    if (stops_cleanly) await_new_stamp(preferred_);
     if (stops_cleanly)
       cluster_.stop_broker(preferred_);
     else
