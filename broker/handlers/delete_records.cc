@@ -90,7 +90,7 @@ class Deletion : public std::enable_shared_from_this<Deletion> {
     const PartitionPtr partition = parts_.replicas.find(topic, index);
     if (!partition) return missing_partition_error(parts_.replicas, view, topic, index);
     if (parts_.hold.awaits_confirmation()) {
-      // The response has no field for a message.
+      // A DeleteRecords response cannot carry a message, so only the log has the reason.
       log_warn_every(Duration::seconds(10), "Rejected DeleteRecords for {}: {}", partition->name(), kDeletionsAreHeld);
       return ErrorCode::POLICY_VIOLATION;
     }
