@@ -238,6 +238,19 @@ TEST(RecordedFacts, ALogThatDivergesBelowItsStartIsCopiedFromTheLeadersStart) {
   }
 }
 
+TEST(RecordedFacts, ACancellationThatPrecedesItsMetadataKeepsANeededReplica) {
+  LogConfig config;
+  config.min_insync_replicas = 2;
+  Broker broker(config);
+  broker.follow({kTwo});
+  PartitionRole role = Broker::role(kTwo, 2, {kTwo, kOne});
+  role.adding = {kOne};
+  broker.table->become({{kPartition, broker.topic_id, broker.registration, role}});
+  const PartitionView state{.leader = kTwo, .isr = role.isr, .replicas = role.replicas};
+  EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(3), true, {}, state), ErrorCode::NONE);
+  EXPECT_EQ(broker.strays(), 1u);
+}
+
 TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
   const auto is_kept = [](PartitionView state, int32_t epoch = 2, int64_t high_watermark = 10) {
     LogConfig config;

@@ -477,7 +477,9 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     if (remove_log && (!may_be_on_failed_disk || leader_epoch != kEpochDuringDelete || outage_while_away)) erase(name);
     if (!remove_log || may_be_on_failed_disk) return ErrorCode::KAFKA_STORAGE_ERROR;
   }
+  bool is_adding = false;
   if (const PartitionPtr partition = find(name.topic, name.partition)) {
+    is_adding = partition->standing(surroundings_.self).is_adding;
     const bool unconditional = guard_on("H27 b") && (leader_epoch == kEpochDuringDelete || leader_epoch.value == -1);
     if (guard_on("H27 a") && !unconditional && leader_epoch < given_epoch(*partition)) return ErrorCode::FENCED_LEADER_EPOCH;
     // A replica that has returned, but has not reached a leader since the outage, is like one that is still away.
@@ -503,8 +505,8 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   LogTable& logs = surroundings_.directories.logs();
   if (leader_epoch.value < 0) outage_while_away.reset();  // The whole topic was deleted.
   const PartitionLogPtr log = logs.find(name);
-  // Metadata from before the end of a reassignment may lack the new replicas in the ISR.
-  const bool has_state = leader_epoch.value >= 0 && state && state->leader_epoch >= leader_epoch;
+  // Metadata from before the end of a reassignment may lack the new replicas in the ISR. A cancellation does not rely on those.
+  const bool has_state = leader_epoch.value >= 0 && state && (is_adding || state->leader_epoch >= leader_epoch);
   const bool is_needed = has_state && is_still_needed(*state, surroundings_.self, config_of_(name.topic)->min_insync_replicas);
   const std::optional<StrayReason> reason = reason_to_keep(log, outage_while_away, surroundings_.directories.deletion_hold(), is_needed);
   return reason ? logs.set_aside(name, *reason).code() : logs.remove(name).code();
