@@ -496,7 +496,9 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   if (!remove_log) return ErrorCode::NONE;
   if (is_on_hung_disk(surroundings_.directories.logs(), name)) {
     log_warn_every(Duration::seconds(1), "Postponing the deletion of the log of {} until its log directory responds again", name);
-    postponed_removals_.insert_or_assign(name, Removal{leader_epoch, outage_while_away, state});
+    Removal removal{leader_epoch, outage_while_away, state};
+    if (state && is_adding) removal.state->leader_epoch = leader_epoch;  // The retry finds no role, and must still accept this state.
+    postponed_removals_.insert_or_assign(name, std::move(removal));
     return ErrorCode::KAFKA_STORAGE_ERROR;
   }
   postponed_removals_.erase(name);
