@@ -199,8 +199,9 @@ void describe_epochs(const Parts& parts, const TopicPartition& name, Epochs& epo
   answer.epochs = epochs;
 }
 
-// Stores the controller's stamp while the roles are applied. Returns a function that runs a task on the pool when the new leaders can commit, so that
-// clients do not hear of them earlier. A slow disk delays that task only briefly, because the controller's next requests wait behind it.
+// Starts to write the controller's TermStamp to disk. The leaders in `changes` do not advance their high watermarks until it is there.
+// The caller passes its response task to the returned function, which runs it on the pool after the write, so that clients do not hear of a leader
+// that cannot commit yet. It waits 100 ms at most, because the controller's next requests queue behind this one.
 Function<void(Task)> store_stamp(const Parts& parts, const TermStamp& stamp, std::vector<ReplicaTable::RoleChange>& changes) {
   struct Wait {
     std::atomic<bool> is_pending{true};

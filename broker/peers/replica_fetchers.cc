@@ -268,7 +268,7 @@ std::optional<FetchFrom> ReplicaFetchers::Fetcher::fetch_from(const TopicPartiti
   if (from->has_doubtful_start || (from->has_no_epochs && !followed.begun)) {
     followed.sent = *from;
     followed.truncating = true;
-    // A direct call could replace the connection that the caller holds.
+    // ask_bounds() may reconnect to the leader, so it runs later: the fetch that is being built holds a pointer to the current connection.
     if (from->has_doubtful_start) scope_.post([this, name, turn = followed.turn, epoch = from->leader_epoch] { ask_bounds(name, turn, epoch); });
     else truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.truncate_without_epochs(epoch); });
     return std::nullopt;
