@@ -12,15 +12,12 @@
 #include "protocol/base/log.h"
 
 namespace quokka {
-namespace {
 
 // Nearly every topic inherits retention.bytes, so that counts only if it is limited or the brokers' default config sets it.
-bool inherits_retention(const Properties& overrides, const ConfigSources& broker, const LogConfig& config) {
-  const bool has_size_default = config.retention_bytes >= 0 || broker.cluster_default.contains("log.retention.bytes");
+bool inherits_retention(const Properties& overrides, const Properties& cluster_default, int64_t retention_bytes) {
+  const bool has_size_default = retention_bytes >= 0 || cluster_default.contains("log.retention.bytes");
   return !overrides.contains("retention.ms") || (!overrides.contains("retention.bytes") && has_size_default);
 }
-
-}  // namespace
 
 void TopicConfigs::set_broker(ConfigSources broker) {
   auto changed = std::make_shared<const ConfigSources>(std::move(broker));
@@ -99,8 +96,8 @@ LogConfigPtr TopicConfigs::settings_of(const std::string& topic) const {
     if (made) return made;
     LogConfig config = topic_log_config(overrides == overrides_.end() ? Properties() : overrides->second, *broker_, &ignored);
     if (overrides != overrides_.end()) config.changed_ms = changed_ms_.at(topic);
-    if (config.remote_storage_enable && config.changed_ms > 0 && inherits_retention(overrides->second, *broker_, config))
- config.changed_ms = std::max(config.changed_ms, defaults_changed_ms_);
+    if (config.remote_storage_enable && config.changed_ms > 0 && inherits_retention(overrides->second, broker_->cluster_default, config.retention_bytes))
+      config.changed_ms = std::max(config.changed_ms, defaults_changed_ms_);
     made = std::make_shared<const LogConfig>(config);
     settings = made;
   }

@@ -18,6 +18,9 @@ namespace quokka {
 // Who sends and who copies.
 enum class ReplicaSide { leader, follower };
 
+// True if a change of the brokers' default config counts as a change of this topic's retention.
+bool inherits_retention(const Properties& overrides, const Properties& cluster_default, int64_t retention_bytes);
+
 // Any thread.
 class TopicConfigs {
  public:

@@ -1,5 +1,6 @@
 #include "broker/remote/lost_config.h"
 
+#include "broker/config/topic_configs.h"
 #include "coord/znodes/config.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/log.h"
@@ -7,16 +8,9 @@
 namespace quokka {
 namespace {
 
-// As in TopicConfigs, the mtime of the defaults counts only if the topic inherits a retention.
-bool inherits_retention(const StoredZnode& topic, const StoredZnode& defaults,
-                        const RetentionRecord& recorded) {
-  const auto has = [](const StoredZnode& znode, const std::string& key) {
-    const auto config = znodes::parse_config(znode.path, znode.data.value_or(""));
-    return config && config->contains(key);
-  };
-  return !has(topic, "retention.ms") ||
-         (!has(topic, "retention.bytes") &&
-          (recorded.bytes >= 0 || has(defaults, "log.retention.bytes")));
+Properties config_in(const StoredZnode& znode) {
+  const auto config = znodes::parse_config(znode.path, znode.data.value_or(""));
+  return config ? *config : Properties();
 }
 
 }  // namespace
@@ -29,7 +23,7 @@ void report_if_config_is_lost(ZookeeperSession& zookeeper, Scope& scope, Deletio
     const StoredZnode &own = configs->front(), &defaults = configs->back();
     if (own.stat.mtime_ms >= recorded.changed_ms) return;
     if (defaults.stat.mtime_ms >= recorded.changed_ms &&
-        inherits_retention(own, defaults, recorded))
+        inherits_retention(config_in(own), config_in(defaults), recorded.bytes))
       return;
     log_warn_every_for(topic, Duration::seconds(600),
                        "ZooKeeper has lost a config of the tiered topic {}, with retention.ms={} "
