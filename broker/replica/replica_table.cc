@@ -411,14 +411,12 @@ void ReplicaTable::on_disk_recovered() {
   // A simulation must be able to repeat the order.
   std::ranges::sort(partitions, {}, [](const PartitionPtr& each) { return std::tie(each->name().topic, each->name().partition); });
   for (const PartitionPtr& partition : partitions) partition->follower().on_disk_recovered();
-  for (const auto& [name, removal] : std::exchange(postponed_removals_, {}))
-    (void)stop(name, removal.leader_epoch, true, removal.outage_while_away, removal.state);
+  for (const auto& [name, removal] : std::exchange(postponed_removals_, {})) (void)remove_stopped_log(name, removal);
 }
 
 // A removal precedes any later role, as it would have without the hang. It can therefore never hit a log that is in use again.
 void ReplicaTable::finish_postponed_removal(const TopicPartition& name) {
-  if (const auto node = postponed_removals_.extract(name))
-    (void)stop(name, node.mapped().leader_epoch, true, node.mapped().outage_while_away, node.mapped().state);
+  if (const auto node = postponed_removals_.extract(name)) (void)remove_stopped_log(name, node.mapped());
 }
 
 void ReplicaTable::prepare_logs(const std::vector<RoleChange>& changes) {
@@ -494,23 +492,27 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     if (remove_log || topic_goes) erase(name);
   }
   if (!remove_log) return ErrorCode::NONE;
+  // Metadata from before the end of a reassignment may lack the new replicas in the ISR. A cancellation does not rely on those.
+  const bool has_state = leader_epoch.value >= 0 && state && (is_adding || state->leader_epoch >= leader_epoch);
+  Removal removal{outage_while_away, has_state && is_still_needed(*state, surroundings_.self, config_of_(name.topic)->min_insync_replicas)};
+  // A repeated request finds no role, and so knows less than the first one.
+  if (const auto first = postponed_removals_.find(name); first != postponed_removals_.end())
+    removal = {std::max(removal.outage_while_away, first->second.outage_while_away), removal.is_needed || first->second.is_needed};
+  const bool is_topic_deleted = leader_epoch.value < 0;
+  return remove_stopped_log(name, is_topic_deleted ? Removal() : removal);
+}
+
+ErrorCode ReplicaTable::remove_stopped_log(const TopicPartition& name, const Removal& removal) {
   if (is_on_hung_disk(surroundings_.directories.logs(), name)) {
     log_warn_every(Duration::seconds(1), "Postponing the deletion of the log of {} until its log directory responds again", name);
-    Removal removal{leader_epoch, outage_while_away, state};
-    if (state && is_adding) removal.state->leader_epoch = leader_epoch;  // The retry finds no role, and must still accept this state.
-    postponed_removals_.insert_or_assign(name, std::move(removal));
+    postponed_removals_.insert_or_assign(name, removal);
     return ErrorCode::KAFKA_STORAGE_ERROR;
   }
   postponed_removals_.erase(name);
   surroundings_.directories.logs().give_up_future(name);
   if (!surroundings_.directories.logs().find(name) && !surroundings_.directories.logs().is_offline(name)) return ErrorCode::NONE;
   LogTable& logs = surroundings_.directories.logs();
-  if (leader_epoch.value < 0) outage_while_away.reset();  // The whole topic was deleted.
-  const PartitionLogPtr log = logs.find(name);
-  // Metadata from before the end of a reassignment may lack the new replicas in the ISR. A cancellation does not rely on those.
-  const bool has_state = leader_epoch.value >= 0 && state && (is_adding || state->leader_epoch >= leader_epoch);
-  const bool is_needed = has_state && is_still_needed(*state, surroundings_.self, config_of_(name.topic)->min_insync_replicas);
-  const std::optional<StrayReason> reason = reason_to_keep(log, outage_while_away, surroundings_.directories.deletion_hold(), is_needed);
+  const std::optional<StrayReason> reason = reason_to_keep(logs.find(name), removal.outage_while_away, surroundings_.directories.deletion_hold(), removal.is_needed);
   return reason ? logs.set_aside(name, *reason).code() : logs.remove(name).code();
 }
 

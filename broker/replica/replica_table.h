@@ -109,6 +109,12 @@ class ReplicaTable {
   void on_tick();
 
  private:
+  // The reasons to set a removed replica's log aside. See stop().
+  struct Removal {
+    std::optional<LeaderEpoch> outage_while_away;
+    bool is_needed = false;
+  };
+  ErrorCode remove_stopped_log(const TopicPartition& name, const Removal& removal);
   struct Hash {
     using is_transparent = void;
     size_t operator()(std::string_view topic, PartitionIndex p) const { return std::hash<std::string_view>()(topic) * 31 + static_cast<size_t>(p.value); }
@@ -168,11 +174,6 @@ class ReplicaTable {
   static constexpr size_t kPreparedTogether = 32;  // fewer new logs are synced one by one, so that nothing else waits for a whole file system
   static constexpr size_t kWishedDirectoriesMax = 100'000;
   std::map<TopicPartition, std::string> wished_directories_;  // of replicas that are not here yet; of control requests
-  struct Removal {
-    LeaderEpoch leader_epoch;
-    std::optional<LeaderEpoch> outage_while_away;
-    std::optional<PartitionView> state;
-  };
   // Control requests own these two maps. They have at most one entry for each log.
   std::map<TopicPartition, RoleChange> postponed_roles_;
   std::map<TopicPartition, Removal> postponed_removals_;
