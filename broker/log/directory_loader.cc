@@ -296,6 +296,9 @@ LogIntegrity DirectoryLoader::restore_facts(LogDirectory& directory, Log& log) {
       record = merged_cautiously(record, other.replicas().find(key));
     directory.replicas().set(key, record);
   }
+  // Kafka records no purges, and has no cleaner checkpoint for a compacted log that it has copied.
+  if (log.config()->cleanup_compact && directory.previous_run().may_be_foreign(key))
+    log.compaction().purged().raise_end(log.high_watermark());
   const ReplicaRecord facts = directory.previous_run().settle(
       key, log.files().directory(), log.log_end(), log.config()->cleanup_compact);
   log.compaction().purged().raise_end(facts.purged_end);

@@ -16,6 +16,7 @@ Status PreviousRun::read(std::optional<int32_t> start_count) {
   std::optional<int32_t> stored;
   if (Status status = migrate(stored); !status) return status;
   const DirectoryHeader header = file_.header();
+  is_first_run_ = header == DirectoryHeader() && file_.keys().empty();
   was_damaged_ = header.was_damaged;
   if (closed_the_table()) stored = header.start_count;
   // The stored count is too high after ZooKeeper was restored, which says nothing about the disk.
@@ -76,6 +77,12 @@ LogIntegrity PreviousRun::integrity_of(const TopicPartition& partition, const Re
   const bool is_intact = stored.integrity == LogIntegrity::intact && closed_the_table() &&
                          is_current_ && stored.closed_end == log_end;
   return is_intact ? LogIntegrity::intact : LogIntegrity::unverified;
+}
+
+bool PreviousRun::may_be_foreign(const ReplicaKey& key) const {
+  if (ending_ != Ending::crash) return ending_ == Ending::clean_by_other_program;
+  // This release resets closed_end at its start. If it is still set, another program has run since.
+  return is_first_run_ || file_.find(key).closed_end.value >= 0;
 }
 
 ReplicaRecord PreviousRun::settle(const ReplicaKey& key, const std::string& path, Offset log_end,

@@ -31,6 +31,8 @@ class PreviousRun {
   // Returns the facts of a log that was loaded from `path`, and puts them into the table.
   ReplicaRecord settle(const ReplicaKey& key, const std::string& path, Offset log_end,
                        bool is_compacted) const;
+  // True if Kafka or an earlier release may have changed the log. Must precede settle().
+  bool may_be_foreign(const ReplicaKey& key) const;
 
  private:
   enum class Ending { crash, clean, clean_by_other_program };
@@ -44,6 +46,7 @@ class PreviousRun {
   ReplicaFile& file_;
   Ending ending_ = Ending::crash;
   bool is_current_ = false;
+  bool is_first_run_ = false;  // This release has stored nothing in the directory.
   bool was_damaged_ = false;
   OffsetCheckpoint old_intact_ends_;  // of release 0.4.0
 };

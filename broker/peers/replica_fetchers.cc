@@ -206,6 +206,7 @@ class ReplicaFetchers::Fetcher {
   bool in_flight_ = false;
   bool may_interrupt_ = false;    // the fetch in flight may wait for long, and has not been interrupted yet
   bool is_idle_wait_ = false;     // the leader may hold that fetch for longer than replica.fetch.wait.max.ms
+  bool reports_purges_ = true;  // Every release that has heartbeats also reports purged records.
   bool has_link_failed_ = false;  // the last fetch got no response
   bool waking_ = false;
   bool holds_back_ = false;  // a partition was left out of the last request by the throttle
@@ -447,14 +448,12 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
   const auto kept = std::make_shared<const Answer<FetchResponse>>(*std::move(answer));
   const FetchResponse& response = kept->message;
   if (!session_.on_response(response.session_id)) end_session();
+  if (const ClusterViewPtr view = ports_.view.get(); view->is_live(source_)) reports_purges_ = view->broker(source_)->has_heartbeats;
   AppendsByDisk appends;
   for (const auto& topic : response.responses) on_topic(topic, appends);
   for (auto& [disk, of_disk] : appends) append(kept, disk, std::move(of_disk));
   wake();
 }
-
-// Every release that has heartbeats also reports purged records. A leader that is missing from the metadata is assumed to report them.
-static bool reports_purges(const ClusterView& view, BrokerId leader) { return !view.is_live(leader) || view.broker(leader)->has_heartbeats; }
 
 void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed& followed, const Response& data, AppendsByDisk& appends) {
   changed_.insert(name);
@@ -504,6 +503,8 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
     followed.caught_up = false;
     return rest(followed, kFullDiskPause);
   }
+  if (!records.empty() && followed.partition->follower().detect_missed_purge({source_, reports_purges_, data.purged_end}, records, data.high_watermark))
+    return truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.copy_again_if_room(epoch); });
   if (!records.empty() && followed.partition->follower().begin_before_the_end(records)) {
     log_info_every(Duration::seconds(10),
                    "Truncating {} to the start of a batch: the leader has one batch around offset {}, where this replica's log ends", name,
@@ -518,8 +519,6 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
   }
   if (records.empty())
     return on_appended(name, followed, data, followed.partition->follower().append_fetched(sent_under, {}, data.high_watermark, data.log_start_offset));
-  if (!reports_purges(*ports_.view.get(), source_) && followed.partition->follower().may_have_missed_purge(records, data.high_watermark))
-    return truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.copy_again(epoch); });
   followed.appending = true;
   const void* const disk = followed.partition->log()->queue_append();
   auto of_disk = std::ranges::find(appends, disk, &AppendsByDisk::value_type::first);

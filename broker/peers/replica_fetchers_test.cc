@@ -772,7 +772,6 @@ TEST_F(ReplicaFetchersTest, AFollowerThatMissedACompactionOfKafkaCopiesTheLogAga
     answer({{.records = leader_batches(offset, 1, 1), .high_watermark = high_watermark}});
     return broker_.log_end().value;
   };
-  EXPECT_EQ(end_after(0, 3), 1);
   EXPECT_EQ(end_after(2, 3), 3) << "the first copy has gaps";
   EXPECT_EQ(end_after(4, 3), 5) << "the replica may be in the ISR";
   EXPECT_EQ(end_after(5, 10), 6) << "there is no gap";
@@ -785,7 +784,7 @@ TEST_F(ReplicaFetchersTest, AFollowerThatMissedACompactionOfKafkaCopiesTheLogAga
   EXPECT_EQ(end_after(11, 20), 0);
   EXPECT_EQ(broker_.strays(), 1u);
   EXPECT_EQ(end_after(9, 10), 10);
-  EXPECT_EQ(end_after(11, 20), 12);
+  EXPECT_EQ(end_after(10, 20), 11);
 }
 
 TEST_F(ReplicaFetchersTest, RecreatedLogsThatCatchUpInOneResponseShareOneWrite) {

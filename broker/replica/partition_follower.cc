@@ -9,6 +9,7 @@
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 #include "protocol/records/record_batch.h"
+#include "protocol/records/visit_records.h"
 
 namespace quokka {
 
@@ -27,6 +28,17 @@ Status check_batches(const TopicPartition& name, Bytes batches) {
     return Error{ErrorCode::CORRUPT_MESSAGE,
                  name.str() + ": records from the leader: " + std::string(cursor.why())};
   return {};
+}
+
+// Message formats 0 and 1 store no count.
+int64_t count_records(const BatchView& batch) {
+  if (batch.is_v2()) return batch.records_count();
+  if (!batch.is_compressed()) return 1;
+  DecompressionScratch scratch;
+  std::vector<uint8_t> plain;
+  int64_t count = 0;
+  visit_records(batch, {}, scratch, plain, [&](const auto&) { return ++count > 0; });
+  return count;
 }
 
 // The offset from which the truncation would remove committed records. That happens only after an
@@ -129,6 +141,7 @@ void PartitionFollower::on_in_sync() {
     Log& log = *log_->log;
     // A higher offset was learned from an earlier leader, whose records this log does not have.
     log.compaction().purged().limit_to(log.log_end());
+    purge_detector_.reset();
   }
   if (log_->integrity == LogIntegrity::recreated) was_recreated_ = true;
   if (log_->integrity.exchange(LogIntegrity::intact) == LogIntegrity::intact) return;
@@ -218,35 +231,58 @@ bool PartitionFollower::begin_before_the_end(Bytes batches) const {
   return first && first->base_offset() < end && first->last_offset() >= end;
 }
 
-bool PartitionFollower::may_have_missed_purge(Bytes batches, Offset leader_high_watermark) const {
-  Offset next;
+bool PartitionFollower::detect_missed_purge(PurgeSource source, Bytes batches,
+                                            Offset leader_high_watermark) {
+  PurgeDetector::Response response{source.leader, {}, {}};
   {
     StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
-    next = log.log_end();
-    // A new copy meets gaps everywhere. A log below the high watermark is outside the ISR.
-    const bool is_new_copy = log_->integrity == LogIntegrity::recreated || !outdated_log_.empty() ||
-                             next == log.log_start();
-    if (!log.config()->cleanup_compact || is_new_copy || next >= leader_high_watermark)
+    response.from = response.end = log.log_end();
+    // A log that has reached the high watermark may be in the ISR, and misses no compaction.
+    if (!log.config()->cleanup_compact || log.log_end() >= leader_high_watermark) {
+      purge_detector_.reset();
       return false;
-    // Whatever follows a recent record is too young to be purged, so a restart needs no new copy.
-    const int64_t newest = log.local().active().largest_timestamp();
-    if (newest > 0 && std::abs(clock_.wall_now().ms - newest) < log.config()->delete_retention_ms)
-      return false;
+    }
   }
+  response.reports_purges = source.reports_purges || source.purged_end.value > 0;
   for (BatchCursor cursor(batches); const auto batch = cursor.next();) {
-    const Offset end(batch->last_offset().value + 1);
-    // Message formats 0 and 1 have no record count.
-    const int64_t offsets = end - std::exchange(next, end);
-    if (batch->records_count() < 0 || batch->records_count() >= offsets) continue;
-    if (has_room_for_copy()) return check_batches(name_, batches).ok();
-    log_warn_every(Duration::seconds(60),
-                   "{} may have missed tombstones or transaction markers, but the disk has no room "
-                   "for a new copy. Move this replica to another broker",
-                   name_);
-    break;
+    const int64_t offsets = batch->next_offset() - std::min(response.end, batch->base_offset());
+    if (!source.reports_purges)
+      response.missing_offsets += std::max<int64_t>(0, offsets - count_records(*batch));
+    response.end = batch->next_offset();
   }
-  return false;
+  response.reaches_high_watermark = response.end >= leader_high_watermark;
+  // Damage can look like a gap. The append rejects it.
+  if (response.missing_offsets > 0 && !check_batches(name_, batches)) return false;
+
+  StateLock lock(*log_->mutex);
+  const Log& log = *log_->log;
+  const Offset purged_end = log.compaction().purged().end();
+  // A producer may have dated a record in the future.
+  const int64_t newest =
+      std::min(log.local().active().largest_timestamp(), log.local().active().modified().ms);
+  const int64_t retention_ms = std::min(log.config()->delete_retention_ms, INT64_MAX / 1000);
+  const bool must_copy = purge_detector_.must_copy_again(
+      response,
+      {.is_empty = log.log_start() == log.log_end(),
+       .is_unfinished_copy = log_->integrity == LogIntegrity::recreated &&
+                             purged_end > log.log_end() && source.purged_end.value <= 0,
+       // The retention may have been lower before the last change of the config.
+       .is_recent = newest > std::max<int64_t>(0, log.config()->changed_ms) &&
+                    std::abs(clock_.wall_now().ms - newest) < retention_ms,
+       .delete_retention = Duration::millis(retention_ms)},
+      clock_.now());
+  // This replica may lead later, and must then report the gaps as purges. The high watermark also
+  // covers the gaps of the next responses, which saves an fsync for each.
+  const bool has_unreported_gaps = response.missing_offsets > 0 && !response.reports_purges;
+  // A copy that may have missed a purge is stored as recreated, with a purged offset beyond its log
+  // end offset. After a restart, it then still counts as unfinished.
+  const bool has_doubts = purge_detector_.has_doubts();
+  if (has_doubts) log_->integrity = LogIntegrity::recreated;
+  const bool raises =
+      !must_copy && (has_unreported_gaps || has_doubts) && response.end >= purged_end;
+  assumed_purged_end_ = raises ? leader_high_watermark : Offset(0);
+  return must_copy;
 }
 
 Result<Offset> PartitionFollower::batch_base(Offset offset) const {
@@ -319,8 +355,11 @@ Status PartitionFollower::append_fetched(LeaderEpoch sent_under, Bytes batches,
   prepare_append(sent_under, batches, leader_high_watermark);
   Status status = check_batches(name_, batches);
   if (status) status = store_integrity();
-  if (status && leader_purged_end.value > 0 && guard_on("E6"))
-    status = directories_.upkeep().record_purge(log_, leader_purged_end);
+  const Offset purged_end = std::max(leader_purged_end, assumed_purged_end_.load());
+  if (status && purged_end.value > 0 && guard_on("E6")) {
+    status = directories_.upkeep().record_purge(log_, purged_end);
+    if (status) assumed_purged_end_ = Offset(0);
+  }
   if (!status) return status;
   bool flush = false;
   ReleasedRequests released;
@@ -492,7 +531,7 @@ bool PartitionFollower::has_room_for_copy() const {
 }
 
 // The leader may fail for good during the new copy, and the old log is then all that is left.
-Status PartitionFollower::keep_outdated_log(LeaderEpoch sent_under) {
+Status PartitionFollower::keep_outdated_log(LeaderEpoch sent_under, bool is_required) {
   {
     StateLock lock(*log_->mutex);
     if (!outdated_log_.empty()) return {};  // the log is an unfinished new copy
@@ -502,7 +541,7 @@ Status PartitionFollower::keep_outdated_log(LeaderEpoch sent_under) {
           ? directories_.logs().set_aside(name_, StrayReason::outdated_copy, Offset(0))
           : Error{ErrorCode::KAFKA_STORAGE_ERROR, "the disk has too little free space"};
   if (!path) {
-    if (keeps_everything()) return path.error();
+    if (is_required || keeps_everything()) return path.error();
     log_warn("Keeping no copy of the outdated log of {}: {}", name_, path.error().message);
     return {};
   }
@@ -516,13 +555,32 @@ Status PartitionFollower::copy_again(LeaderEpoch sent_under) {
   log_warn(
       "Replicating {} again from its start: the log ends at offset {}, and the leader's compaction "
       "may have removed later tombstones or transaction markers. This happens when a replica is "
-      "away for longer than delete.retention.ms",
+      "away for longer than delete.retention.ms. If it repeats, raise that config above the time "
+      "that the copy takes",
       name_, log_end());
-  if (Status kept = keep_outdated_log(sent_under); !kept) return kept;
+  if (Status kept = keep_outdated_log(sent_under, false); !kept) return kept;
   return truncate_without_copy(sent_under, [&](const Follower&, const Log&) {
     log_->integrity = LogIntegrity::recreated;
     return Follower::Effects{std::nullopt, Offset(0)};
   });
+}
+
+Status PartitionFollower::copy_again_if_room(LeaderEpoch sent_under) {
+  bool is_partial_copy = false;  // Such a log has no records of its own.
+  {
+    StateLock lock(*log_->mutex);
+    is_partial_copy = log_->integrity == LogIntegrity::recreated &&
+                      (purge_detector_.has_doubts() ||
+                       log_->log->compaction().purged().end() > log_->log->log_end());
+  }
+  const Status kept = is_partial_copy ? Status() : keep_outdated_log(sent_under, true);
+  if (kept) return copy_again(sent_under);
+  return Error{kept.code(),
+               "this replica may have missed tombstones or transaction markers, and cannot keep "
+               "its old log during a new copy: " +
+                   kept.error().message +
+                   ". It stays out of the ISR. Free twice its size on the disk, or move it to "
+                   "another broker"};
 }
 
 Status PartitionFollower::truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start,

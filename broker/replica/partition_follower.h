@@ -13,6 +13,7 @@
 #include "broker/log/log_directories.h"
 #include "broker/replica/follower.h"
 #include "broker/replica/parked_requests.h"
+#include "broker/replica/purge_detector.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
 
@@ -74,10 +75,14 @@ class PartitionFollower {
   // True if the first batch begins before the log end offset and reaches beyond it. Such batches
   // go to append_around_the_end.
   bool begin_before_the_end(Bytes batches) const EXCLUDES(*log_->mutex);
-  // For a leader that does not report purged records, such as Kafka. True if its compaction has
-  // removed records that this log has not copied, which may have been tombstones or transaction
-  // markers. That is only a suspicion, so it is false unless copy_again can keep the old records.
-  bool may_have_missed_purge(Bytes batches, Offset leader_high_watermark) const
+  // Call it before the append of each response. True if the batches must be dropped in favor of
+  // copy_again_if_room. See PurgeDetector.
+  struct PurgeSource {
+    BrokerId leader;
+    bool reports_purges = false;  // according to the metadata
+    Offset purged_end{0};         // from the response
+  };
+  bool detect_missed_purge(PurgeSource source, Bytes batches, Offset leader_high_watermark)
       EXCLUDES(*log_->mutex);
 
   // Pool. Takes these facts from a role, before the partition takes that role.
@@ -108,6 +113,8 @@ class PartitionFollower {
   // Empties a compacted log that can no longer become equivalent to the leader's. If the disk has
   // room, the old records stay in a stray directory until this replica is in sync again.
   Status copy_again(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
+  // A suspicion is no reason to delete the old records, so this fails if they cannot be kept.
+  Status copy_again_if_room(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
   // Discards the local records, which end before those that the leader has locally.
   Status restart_after(LeaderEpoch sent_under, const RemotePrefix& remote) EXCLUDES(*log_->mutex);
 
@@ -142,7 +149,7 @@ class PartitionFollower {
   Status truncate_uncompacted(LeaderEpoch sent_under, Truncation decide) EXCLUDES(*log_->mutex);
   bool keeps_everything() const { return directories_.deletion_hold().is_active(); }
   bool has_room_for_copy() const EXCLUDES(*log_->mutex);
-  Status keep_outdated_log(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
+  Status keep_outdated_log(LeaderEpoch sent_under, bool is_required) EXCLUDES(*log_->mutex);
   void end_outdated_log() EXCLUDES(*log_->mutex);
 
   const TopicPartition& name_;
@@ -153,10 +160,12 @@ class PartitionFollower {
   std::atomic<LeaderEpoch> start_checked_in_{LeaderEpoch()};
   std::atomic<bool> has_held_log_start_{false};  // It changes under the lock.
   std::atomic<bool> was_recreated_{false};       // The disk may still have the log as recreated.
+  std::atomic<Offset> assumed_purged_end_{Offset(0)};  // The next append stores it.
   std::atomic<LeaderEpoch> outage_epoch_{LeaderEpoch()}, matched_epoch_{LeaderEpoch()};
 
   Follower* const& following_ GUARDED_BY(*log_->mutex);
   ParkedRequests& parked_ GUARDED_BY(*log_->mutex);
+  PurgeDetector purge_detector_ GUARDED_BY(*log_->mutex);
   std::string outdated_log_ GUARDED_BY(*log_->mutex);  // the stray directory of copy_again()
   LeaderEpoch outdated_in_ GUARDED_BY(*log_->mutex);   // the leader epoch in which it was made
 };

@@ -1,0 +1,40 @@
+#include "broker/replica/purge_detector.h"
+
+#include <algorithm>
+
+namespace quokka {
+
+bool PurgeDetector::must_copy_again(const Response& response, const LogFacts& log, MonoTime now) {
+  const bool may_lack_purged =
+      response.missing_offsets > 0 && !response.reports_purges && !log.is_recent && !log.is_empty;
+  if (copy_ && copy_->last.reaches_high_watermark && response.from == copy_->last.end) reset();
+  if (log.is_empty)
+    copy_ = {response.leader, now,      log.delete_retention,
+             response.from,   response, response.missing_offsets};
+  // A restart of this broker has erased what was known about an unfinished copy.
+  if (!copy_) return may_lack_purged || log.is_unfinished_copy;
+
+  Copy& copy = *copy_;
+  copy.delete_retention = std::min(copy.delete_retention, log.delete_retention);
+  const bool has_same_leader = response.leader == copy.leader;
+  const bool is_repeated = response.from == copy.last.from;
+  if (may_lack_purged && (!has_same_leader || now - copy.began >= copy.delete_retention))
+    copy.is_doubtful = true;
+  if (!has_same_leader || (!is_repeated && response.from != copy.last.end))
+    copy.is_count_exact = false;
+  copy.missing_offsets += response.missing_offsets - (is_repeated ? copy.last.missing_offsets : 0);
+  copy.last = response;
+  if (!copy.is_doubtful) return false;
+  if (!copy.is_count_exact) return true;
+  if (!response.reaches_high_watermark) return false;
+
+  copy.is_doubtful = !rejected_ || rejected_->leader != copy.leader ||
+                     rejected_->start != copy.start ||
+                     rejected_->missing_offsets != copy.missing_offsets;
+  if (!copy.is_doubtful) return false;
+  rejected_ = copy;
+  copy.is_count_exact = false;  // If the truncation fails, the copy must not confirm itself.
+  return true;
+}
+
+}  // namespace quokka
