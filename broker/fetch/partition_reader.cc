@@ -65,6 +65,7 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
                                           pass.quiet_for};
   }
   if (query.knows_diverging_epochs) read.copier = query.replica;
+  read.replica = query.replica;
   read.copier_log_start = wish.follower_log_start;
   Result<Partition::ReadAnswer> snapshot = partition.read(read);
   if (!snapshot) {
@@ -82,7 +83,7 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   result.diverging = snapshot->diverging;
   result.end = snapshot->end;
   result.purged_end = snapshot->purged_end;
-  if (result.diverging) return std::nullopt;
+  if (result.diverging || snapshot->is_withheld) return std::nullopt;
   if (query.is_from_replica() && wish.fetch_offset < snapshot->local_log_start) {
     result.error = ErrorCode::OFFSET_MOVED_TO_TIERED_STORAGE;
     return std::nullopt;

@@ -31,7 +31,8 @@ AlterIsr proposal_of(const AlterPartitionRequest::TopicData& topic, const AlterP
   proposal.partition_epoch = partition.partition_epoch;
   proposal.recovering = partition.leader_recovery_state == 1;
   proposal.min_insync_replicas = partition.min_insync_replicas;
-  proposal.committed_end = partition.committed_end;
+  proposal.shared_end = partition.shared_end;
+  proposal.receivers.assign(partition.receivers.begin(), partition.receivers.end());
   proposal.isr.assign(partition.new_isr.begin(), partition.new_isr.end());
   if (version >= 3) {
     for (const auto& member : partition.new_isr_with_epochs) {
@@ -67,6 +68,7 @@ void answer(CallPtr call, const AlterIsrAnswer& outcome, const TopicNames& names
     partition.leader_epoch = told.state.leader_epoch;
     partition.isr = told.state.isr;
     partition.has_eligible = !told.state.eligibility.eligible.empty();
+    partition.shared_end = told.state.eligibility.shared_end;
     partition.leader_recovery_state = told.state.recovering ? 1 : 0;
     partition.partition_epoch = told.state.partition_epoch;
   }

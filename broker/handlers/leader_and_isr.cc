@@ -10,6 +10,7 @@
 #include "broker/config/topic_configs.h"
 #include "broker/control/control_requests.h"
 #include "broker/control/coordinator_events.h"
+#include "broker/control/pending_stamp.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
@@ -64,7 +65,7 @@ ReplicaTable::RoleChange change_of(const State& state, std::string_view topic) {
   change.role.recovering = state.leader_recovery_state == 1;
   change.role.is_new = state.is_new;
   change.role.has_eligible = state.has_eligible;
-  change.role.asks_for_committed_end = state.asks_for_committed_end;
+  change.role.shared_end = state.shared_end;
   change.role.outage_epoch = state.outage_epoch;
   change.role.is_restored = state.is_restored;
   change.role.adding.assign(state.adding_replicas.begin(), state.adding_replicas.end());
@@ -187,49 +188,17 @@ void describe_log(const Parts& parts, const TopicPartition& name, PartitionError
 
 using Epochs = std::vector<LeaderAndIsrResponse::LeaderAndIsrEpoch>;
 
-// The response points into `epochs`, which must outlive it. The limit keeps the response small for a broker with 100,000 partitions.
-void describe_epochs(const Parts& parts, const TopicPartition& name, Epochs& epochs, PartitionError& answer) {
-  constexpr size_t kEpochsMax = 32;
+// The response points into `epochs`, which must outlive it. The limits keep the response small for a broker with 100,000 partitions. Logs can
+// differ by many epochs after a restore, but only by an unsynced tail after an outage.
+void describe_epochs(const Parts& parts, const TopicPartition& name, bool is_restored, Epochs& epochs, PartitionError& answer) {
+  const size_t epochs_max = is_restored ? 32 : 4;
   const PartitionLogPtr log = parts.directories.logs().find(name);
   if (!log) return;
   const StateLock lock(*log->mutex);
   const std::vector<EpochStart>& all = log->log->epochs().entries();
-  for (size_t i = all.size() - std::min(all.size(), kEpochsMax); i < all.size(); ++i) epochs.push_back({all[i].epoch, all[i].start});
-  answer.log_start = log->log->log_start();
+  for (size_t i = all.size() - std::min(all.size(), epochs_max); i < all.size(); ++i) epochs.push_back({all[i].epoch, all[i].start});
+  if (is_restored) answer.log_start = log->log->log_start();
   answer.epochs = epochs;
-}
-
-// Starts to write the controller's TermStamp to disk. The leaders in `changes` do not advance their high watermarks until it is there.
-// The caller passes its response task to the returned function, which runs it on the pool after the write, so that clients do not hear of a leader
-// that cannot commit yet. It waits 100 ms at most, because the controller's next requests queue behind this one.
-Function<void(Task)> store_stamp(const Parts& parts, const TermStamp& stamp, std::vector<ReplicaTable::RoleChange>& changes) {
-  struct Wait {
-    std::atomic<bool> is_pending{true};
-    std::vector<TopicPartition> led;
-    Task then;  // Only the coordination loop uses it.
-  };
-  const auto wait = std::make_shared<Wait>();
-  for (ReplicaTable::RoleChange& change : changes) {
-    change.role.is_stamp_pending = {wait, &wait->is_pending};
-    if (change.role.leader == parts.identity.id) wait->led.push_back(change.partition);
-  }
-  const auto resume = [wait, &pool = parts.pool] {
-    if (wait->then) pool.run(std::exchange(wait->then, nullptr));
-  };
-  parts.coordination.post([parts, stamp, wait, resume] {
-    parts.control.guard().store(stamp, [&replicas = parts.replicas, wait, resume] {
-      wait->is_pending = false;
-      for (const TopicPartition& name : std::exchange(wait->led, {}))
-        if (const PartitionPtr partition = replicas.find(name.topic, name.partition)) partition->on_tick();
-      resume();
-    });
-  });
-  return [&loop = parts.coordination, wait, resume](Task then) {
-    loop.post([&loop, wait, resume, then = std::move(then)]() mutable {
-      wait->then = std::move(then);
-      wait->led.empty() ? resume() : void(loop.call_after(Duration::millis(100), resume));
-    });
-  };
 }
 
 void respond(const Parts& parts, CallPtr call, const std::vector<ReplicaTable::RoleChange>& changes, ErrorCode fence, const std::vector<ErrorCode>& errors) {
@@ -245,7 +214,9 @@ void respond(const Parts& parts, CallPtr call, const std::vector<ReplicaTable::R
     told[i].error_code = errors[i];
     if (!by_id) continue;
     if (changes[i].topic_created >= 0) describe_log(parts, changes[i].partition, told[i]);
-    if (changes[i].role.is_restored) describe_epochs(parts, changes[i].partition, epochs.emplace_back(), told[i]);
+    const PartitionRole& role = changes[i].role;
+    if (role.is_restored || (role.leader.value < 0 && changes[i].topic_created >= 0))
+      describe_epochs(parts, changes[i].partition, role.is_restored, epochs.emplace_back(), told[i]);
     if (topics.empty() || topics.back().topic_id != changes[i].topic_id) topics.push_back({changes[i].topic_id, {&told[i], 0}});
     topics.back().partition_errors = {topics.back().partition_errors.begin(), topics.back().partition_errors.size() + 1};
   }
@@ -259,13 +230,14 @@ void respond(const Parts& parts, CallPtr call, const std::vector<ReplicaTable::R
 
 void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence, Task done) {
   std::vector<ReplicaTable::RoleChange> changes = changes_of(request);
-  Function<void(Task)> after_stamp = [](Task then) { then(); };
-  if (fence == ErrorCode::NONE && request.term != 0) after_stamp = store_stamp(parts, {request.term, request.term_count}, changes);
+  const auto stamp = fence == ErrorCode::NONE && request.term != 0 ? std::make_shared<PendingStamp>(parts.coordination, parts.pool, parts.replicas) : nullptr;
+  if (stamp) stamp->store(parts.control.guard(), {request.term, request.term_count}, parts.identity.id, changes);
   std::vector<ErrorCode> errors = fence == ErrorCode::NONE ? leader_and_isr::apply(parts, changes) : std::vector<ErrorCode>(changes.size(), fence);
-  after_stamp([parts, call = std::move(call), changes = std::move(changes), fence, errors = std::move(errors), done = std::move(done)]() mutable {
+  Task finish = [parts, call = std::move(call), changes = std::move(changes), fence, errors = std::move(errors), done = std::move(done)]() mutable {
     respond(parts, std::move(call), changes, fence, errors);
     done();
-  });
+  };
+  stamp ? stamp->then(std::move(finish)) : finish();
 }
 
 void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIdentity& identity, ReplicaTable& replicas, GroupCoordinator& groups,

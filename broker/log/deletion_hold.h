@@ -31,8 +31,8 @@ class DeletionHold {
   enum class State { released, checking, unconfirmed };
   void set(State state) { state_ = state; }
 
-  // The latest metadata generation that needs no confirmation any more. It must be set before the
-  // state.
+  // The latest metadata generation that an operator has confirmed, or 0 before the first restore.
+  // Set it before releasing the hold, so that no deletion judges by the previous generation.
   int32_t confirmed_generation() const { return confirmed_; }
   void set_confirmed_generation(int32_t generation) { confirmed_ = generation; }
 

@@ -693,6 +693,12 @@ Status LogLoader::finish() {
   if (auto status = keep_useful_snapshots(); !status) return status;
   log.epochs_.truncate_from_end(log.log_end());
   log.epochs_.truncate_from_start(log.log_start());
+  // An expired log keeps the epoch at its end, which shows an election how old its offsets are.
+  if (stored_epochs_ && log.log_start() == log.log_end() && log.log_end().value > 0) {
+    LeaderEpochs kept;
+    kept.assign(std::max(log.epochs().latest(), stored_epochs_->epoch_at(log.log_end())), log.log_end());
+    log.epochs_.load(kept, kept.entries() == stored_epochs_->entries());
+  }
   const bool as_closed = opening_.clean && !recovery_.recovered && !found_.empty();
   log.local_.changes().set_recovery_point(as_closed           ? log.log_end()
                                   : guard_on("H60 a") ? std::min(opening_.recovery_point, log.log_end())

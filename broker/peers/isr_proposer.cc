@@ -139,7 +139,8 @@ void IsrProposer::send(Items items) {
     data.leader_epoch = item.proposal.leader_epoch;
     data.partition_epoch = item.proposal.partition_epoch;
     data.min_insync_replicas = item.proposal.min_insync_replicas;
-    data.committed_end = item.proposal.committed_end;
+    data.shared_end = item.proposal.shared_end;
+    data.receivers = item.proposal.receivers;
     if (version >= kFirstOfEpochs) {
       auto& states = members.emplace_back();
       for (size_t i = 0; i < item.proposal.isr.size(); ++i) {
@@ -206,7 +207,7 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
       const ProposalOutcome outcome = outcome_of(data.error_code);
       if (outcome == ProposalOutcome::done)
         state = CommittedPartitionState{data.leader_epoch, data.partition_epoch, {data.isr.begin(), data.isr.end()}, data.leader_recovery_state == 1,
-                                        data.has_eligible};
+                                        data.has_eligible, data.shared_end};
       if (outcome == ProposalOutcome::failed) flush_later();
       if (outcome != ProposalOutcome::done)
         log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));

@@ -51,7 +51,7 @@ void RetentionPause::tick(int32_t generation) {
     paths.push_back(znodes::stamp_path(asked.back()));
     paths.push_back(znodes::broker_path(asked.back()));
   }
-  // It is read last, because a peer that notices a restore writes it before its stamp.
+  // The generation is read last, because a peer that notices a restore writes it before its stamp.
   paths.emplace_back(znodes::kGeneration);
   read_znodes(session, paths,
               scope_.bind([this, asked, generation](const Result<StoredZnodes>& now) {

@@ -1,6 +1,7 @@
 #include "broker/replica/leader.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "protocol/base/check.h"
 #include "protocol/base/guard.h"
@@ -39,12 +40,17 @@ void Leader::remember_brokers(const Leader& before) {
     if (known == before.followers_.end()) continue;
     follower.broker_epoch = known->second.broker_epoch;
     follower.live = known->second.live;
+    follower.active_until = known->second.active_until;
+    if (!in_isr(id) && known->second.sharing == Sharing::has_received) follower.sharing = Sharing::has_received;
     if (follower.absent_since && known->second.absent_since) follower.absent_since = known->second.absent_since;
   }
 }
 
 void Leader::note_absent(MonoTime now) {
   for (auto& [id, follower] : followers_) {
+    if (in_isr(id)) follower.sharing = Sharing::none;
+    // The controller lists receivers only for a sole leader.
+    if (!names_receivers() && follower.sharing != Sharing::none) follower.sharing = Sharing::has_received;
     if (in_isr(id))
       follower.absent_since.reset();
     else if (!follower.absent_since)
@@ -78,7 +84,7 @@ bool Leader::may_have_died(const Follower& follower, MonoTime now) const {
 // The smallest end among all whom a later leader may be chosen from, and those about to join, so that a joiner is never behind what is committed.
 std::optional<Offset> Leader::advance_high_watermark(MonoTime now) {
   if (guard_on("H18 a") && !has_enough_replicas()) return std::nullopt;
-  if (awaits_stamp_) return std::nullopt;
+  if (awaits_stamp_ || (names_receivers() && has_follower_in(Sharing::has_received))) return std::nullopt;
   if (guard_on("E2") && committed_.has_eligible) return std::nullopt;
   Offset smallest = settings_.durable && guard_on("durable leader") ? std::min(synced_end_, log_end_) : log_end_;
   for (const auto& [id, follower] : followers_) {
@@ -97,23 +103,51 @@ std::optional<IsrProposal> Leader::propose(std::vector<BrokerId> isr, std::optio
     proposal.broker_epochs.push_back(follower == followers_.end() || !guard_on("H17 b") ? BrokerEpoch() : follower->second.broker_epoch);
   }
   proposal.min_insync_replicas = effective_min_isr();
-  proposal.committed_end = std::max(high_watermark_, epoch_start_);
   pending_ = proposal;
   return proposal;
 }
 
-// The ISR is large enough although the controller assumed otherwise, as after min.insync.replicas was lowered.
-std::optional<IsrProposal> Leader::end_eligibility() {
-  if (!(committed_.has_eligible || committed_.asks_for_committed_end) || pending_ || !has_enough_replicas()) return std::nullopt;
-  return propose(committed_.isr, std::nullopt);
+bool Leader::has_follower_in(Sharing sharing) const {
+  return std::ranges::any_of(followers_, [sharing](const auto& each) { return each.second.sharing == sharing; });
 }
 
-std::optional<IsrProposal> Leader::adjust_isr() {
-  if (full_.empty() || pending_) return end_eligibility();
+void Leader::note_sharing(BrokerId id, Follower& follower, MonoTime now) {
+  follower.active_until = now + settings_.replica_lag_max;
+  if (!in_isr(id) && follower.sharing == Sharing::none) follower.sharing = names_receivers() ? Sharing::waits : Sharing::has_received;
+}
+
+bool Leader::withholds_from(BrokerId follower) const {
+  return names_receivers() && is_replica(follower) && followers_.at(follower).sharing != Sharing::recorded;
+}
+
+std::optional<IsrProposal> Leader::update_eligibility(MonoTime now) {
+  if (pending_) return std::nullopt;
+  // The ISR is large enough although the controller assumed otherwise, as after min.insync.replicas was lowered.
+  if (committed_.has_eligible && has_enough_replicas()) return propose(committed_.isr, std::nullopt);
+  if (committed_.shared_end.value < 0) return std::nullopt;
+  bool is_due = committed_.shared_end > log_end_;  // as with kSharedEndUnknown
+  std::vector<BrokerId> receivers;
+  for (auto& [id, follower] : followers_) {
+    if (!names_receivers() || follower.sharing == Sharing::none) continue;
+    if (follower.sharing == Sharing::recorded && now >= follower.active_until)
+      follower.sharing = Sharing::none;
+    else
+      receivers.push_back(id);
+    is_due = is_due || follower.sharing != Sharing::recorded;
+  }
+  if (!is_due) return std::nullopt;
+  propose(committed_.isr, std::nullopt);
+  pending_->shared_end = log_end_;
+  pending_->receivers = std::move(receivers);
+  return pending_;
+}
+
+std::optional<IsrProposal> Leader::adjust_isr(MonoTime now) {
+  if (full_.empty() || pending_) return update_eligibility(now);
   const auto with_room = std::ranges::count_if(committed_.isr, [&](BrokerId id) { return !is_fuller(id); });
   std::vector<BrokerId> isr = committed_.isr;
   std::erase_if(isr, [&](BrokerId id) { return is_fuller(id) && is_replica(id) && std::max(followers_.at(id).log_end, high_watermark_) < log_end_; });
-  return isr.size() < committed_.isr.size() && with_room >= effective_min_isr() ? propose(std::move(isr), std::nullopt) : end_eligibility();
+  return isr.size() < committed_.isr.size() && with_room >= effective_min_isr() ? propose(std::move(isr), std::nullopt) : update_eligibility(now);
 }
 
 bool Leader::followers_lack_space() const {
@@ -125,7 +159,7 @@ bool Leader::followers_lack_space() const {
 Leader::Effects Leader::on_full_replicas(FullReplicas full, MonoTime now) {
   if (full == full_) return {};
   full_ = std::move(full);
-  return {adjust_isr(), advance_high_watermark(now)};
+  return {adjust_isr(now), advance_high_watermark(now)};
 }
 
 // The lag of a follower whose fetch session skips this partition counts from the first new record, and not from its last reported fetch.
@@ -139,7 +173,7 @@ Leader::Effects Leader::on_appended(Offset log_end, MonoTime now) {
   QUOKKA_CHECK_GE(log_end, log_end_);
   if (log_end > log_end_) credit_quiet_followers(now);
   log_end_ = log_end;
-  return {adjust_isr(), advance_high_watermark(now)};
+  return {adjust_isr(now), advance_high_watermark(now)};
 }
 
 Leader::Effects Leader::on_synced(Offset synced_end, MonoTime now) {
@@ -151,6 +185,7 @@ Leader::Effects Leader::on_follower_fetch(const FollowerFetch& fetch, MonoTime n
   const auto found = followers_.find(fetch.follower);
   if (found == followers_.end()) return {};
   Follower& follower = found->second;
+  note_sharing(fetch.follower, follower, now);
   if (guard_on("H17 a") && fetch.broker_epoch.value >= 0 && fetch.broker_epoch < follower.broker_epoch) return {};
   if (fetch.broker_epoch > follower.broker_epoch) follower.refused_until = {};
   if (fetch.fetch_offset >= log_end_) {
@@ -176,6 +211,8 @@ Leader::Effects Leader::on_follower_fetch(const FollowerFetch& fetch, MonoTime n
     isr.push_back(fetch.follower);
     const size_t joining = isr.size() - 1;
     effects.propose = propose(std::move(isr), joining);
+  } else if (committed_.shared_end.value >= 0) {
+    effects.propose = update_eligibility(now);
   }
   effects.high_watermark = advance_high_watermark(now);
   return effects;
@@ -193,9 +230,10 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       effects.isr_update = proposal.joining ? IsrUpdate::expanded : IsrUpdate::shrunk;
       if (proposal.isr == committed_.isr) effects.isr_update.reset();
       committed_ = *answer;
+      for (const BrokerId id : proposal.receivers) followers_.at(id).sharing = Sharing::recorded;
       note_absent(now);
       pending_.reset();
-      effects.propose = adjust_isr();
+      effects.propose = adjust_isr(now);
       effects.high_watermark = advance_high_watermark(now);
       break;
     case ProposalOutcome::not_applied:
@@ -218,13 +256,18 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
 
 Leader::Effects Leader::on_tick(MonoTime now) {
   Effects effects;
+  // No election needs a silent follower once several replicas have committed what it has received.
+  for (auto& [id, follower] : followers_) {
+    const bool is_silent = now - follower.last_fetch > settings_.replica_lag_max && now >= follower.active_until;
+    if (is_silent && committed_.isr.size() > 1 && follower.leader_end_at_last_fetch <= high_watermark_) follower.sharing = Sharing::none;
+  }
   if (!pending_) {
     std::vector<BrokerId> isr;
     for (BrokerId id : committed_.isr) {
       const auto follower = followers_.find(id);
       if (id == self_ || (follower != followers_.end() && is_caught_up(follower->second, now))) isr.push_back(id);
     }
-    effects.propose = isr.size() < committed_.isr.size() ? propose(std::move(isr), std::nullopt) : adjust_isr();
+    effects.propose = isr.size() < committed_.isr.size() ? propose(std::move(isr), std::nullopt) : adjust_isr(now);
   }
   effects.high_watermark = advance_high_watermark(now);  // a replica that was about to join may have stopped counting
   return effects;
@@ -232,12 +275,15 @@ Leader::Effects Leader::on_tick(MonoTime now) {
 
 Leader::Effects Leader::on_settings(Settings settings, MonoTime now) {
   settings_ = settings;
-  return {adjust_isr(), advance_high_watermark(now)};  // fewer in-sync replicas may be enough now
+  return {adjust_isr(now), advance_high_watermark(now)};  // fewer in-sync replicas may be enough now
 }
 
 Leader::Effects Leader::on_live_brokers(const std::vector<BrokerId>& live, MonoTime now) {
-  for (auto& [id, follower] : followers_) follower.live = guard_on("H19 a") ? std::binary_search(live.begin(), live.end(), id) : follower.live;
-  return {std::nullopt, advance_high_watermark(now)};
+  for (auto& [id, follower] : followers_) {
+    const bool is_live = guard_on("H19 a") ? std::binary_search(live.begin(), live.end(), id) : follower.live;
+    if (std::exchange(follower.live, is_live) && !is_live) follower.active_until = {};
+  }
+  return {update_eligibility(now), advance_high_watermark(now)};
 }
 
 Leader::Effects Leader::on_log_start(Offset log_start) {

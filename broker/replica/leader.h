@@ -23,7 +23,7 @@ struct CommittedPartitionState {
   bool recovering = false;  // unclean leader whose first in-sync set has not been written yet (KIP-704)
   // The controller may elect replicas outside the ISR (KIP-966), so nothing is committed until it has ended their eligibility.
   bool has_eligible = false;
-  bool asks_for_committed_end = false;  // The controller wants a proposal, for Eligibility::last_known_end. Commits do not wait for it.
+  Offset shared_end{};  // see Eligibility
 };
 
 // A change of the in-sync set for the controller (AlterPartition), tagged with the epochs it was proposed under.
@@ -35,11 +35,13 @@ struct IsrProposal {
   std::optional<size_t> joining;         // of isr: who is not in the controller's set yet
   bool may_be_written = false;           // it was sent before, and its answer is not known
   int32_t min_insync_replicas = 0;       // an ISR of this size ends the eligibility of other replicas
-  Offset committed_end{};                // no record from this offset on is committed yet
+  Offset shared_end{};                   // the log end offset, or -1 if `receivers` is not reported
+  std::vector<BrokerId> receivers{};     // see Eligibility
 
   // Sent again it is the same.
   bool operator==(const IsrProposal& other) const {
-    return leader_epoch == other.leader_epoch && partition_epoch == other.partition_epoch && isr == other.isr && broker_epochs == other.broker_epochs && joining == other.joining;
+    return leader_epoch == other.leader_epoch && partition_epoch == other.partition_epoch && isr == other.isr && broker_epochs == other.broker_epochs && joining == other.joining &&
+           shared_end == other.shared_end && receivers == other.receivers;
   }
 };
 
@@ -119,6 +121,8 @@ class Leader {
   const std::vector<BrokerId>& replicas() const { return replicas_; }
   Offset high_watermark() const { return high_watermark_; }
   Offset epoch_start() const { return epoch_start_; }
+  // True if the follower must get no records yet, because an election after a crash of this broker would not wait for it.
+  bool withholds_from(BrokerId follower) const;
   bool has_enough_replicas() const { return static_cast<int32_t>(committed_.isr.size()) >= effective_min_isr(); }
   // The same for what is committed already: members about to join have it too.
   bool had_enough_replicas() const;
@@ -153,6 +157,13 @@ class Leader {
   bool has_proposal_in_flight() const { return pending_.has_value(); }
 
  private:
+  // Tracks whether a follower outside the ISR is among the stored Eligibility::receivers.
+  enum class Sharing {
+    none,
+    waits,         // The follower gets no records until the controller lists it.
+    has_received,  // The follower already has records. A sole leader commits nothing until the controller lists it.
+    recorded,
+  };
   struct Follower {
     Offset log_end{-1};
     Offset log_start{-1};
@@ -164,23 +175,28 @@ class Leader {
     MonoTime refused_until;          // the controller does not take it now: it shuts down, or began another life
     std::optional<MonoTime> absent_since{};  // while it is not in the in-sync set
     MonoTime quiet_until{};
+    MonoTime active_until{};  // Until then, further fetches are expected.
+    Sharing sharing = Sharing::none;
   };
 
   // How long a replica that the controller refused is left alone, unless it begins another life before.
   static constexpr Duration kRefusalPause = Duration::seconds(1);
 
   bool is_eligible(BrokerId id, const Follower& follower, MonoTime now) const {
-    return (follower.live || !guard_on("H16 b")) && now >= follower.refused_until && !(is_fuller(id) && has_enough_replicas());
+    return (follower.live || !guard_on("H16 b")) && now >= follower.refused_until && !(is_fuller(id) && has_enough_replicas()) && !withholds_from(id);
   }
   bool in_isr(BrokerId id) const;
+  bool names_receivers() const { return committed_.shared_end.value >= 0 && committed_.isr.size() == 1; }
+  bool has_follower_in(Sharing sharing) const;
+  void note_sharing(BrokerId id, Follower& follower, MonoTime now);
   void credit_quiet_followers(MonoTime now);
   void note_absent(MonoTime now);
   bool is_caught_up(const Follower& follower, MonoTime now) const;
   bool may_have_died(const Follower& follower, MonoTime now) const;
   std::optional<Offset> advance_high_watermark(MonoTime now);
-  // Removes full followers, or else ends the eligibility of other replicas.
-  std::optional<IsrProposal> adjust_isr();
-  std::optional<IsrProposal> end_eligibility();
+  // Removes full followers, or else updates the Eligibility.
+  std::optional<IsrProposal> adjust_isr(MonoTime now);
+  std::optional<IsrProposal> update_eligibility(MonoTime now);
   std::optional<IsrProposal> propose(std::vector<BrokerId> isr, std::optional<size_t> joining);
 
   const BrokerId self_;

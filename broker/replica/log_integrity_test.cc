@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/replica/testing/partition_for_test.h"
+#include "coord/view/eligibility.h"
 
 namespace quokka {
 namespace {
@@ -25,6 +26,50 @@ TEST(EligibilityTest, E2ALeaderCommitsNothingUntilTheControllerHasEndedTheEligib
   EXPECT_EQ(broker.proposals.all[0].min_insync_replicas, 1);
   broker.grant();
   EXPECT_EQ(broker.acks, std::vector<ErrorCode>{ErrorCode::NONE});
+}
+
+TEST(EligibilityTest, ASoleLeaderSharesNoRecordUntilTheControllerKnowsOfIt) {
+  testing::ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 0, {kOne}), ErrorCode::NONE);
+  ASSERT_TRUE(broker.produce().ok());
+  PartitionRole role = broker.role(kOne, 1, {kOne});
+  role.shared_end = kSharedEndUnknown;
+  ASSERT_TRUE(broker.partition()->take_role(role).ok());
+  ASSERT_EQ(broker.proposals.all.size(), 1u);
+  EXPECT_EQ(broker.proposals.all.back().shared_end, Offset(1));
+
+  ASSERT_TRUE(broker.fetch_as(kTwo, 1).ok());
+  ASSERT_TRUE(broker.produce().ok());
+  EXPECT_EQ(broker.high_watermark(), Offset(2)) << "the waiting follower delays no commit";
+  broker.grant();
+  EXPECT_EQ(broker.proposals.all.back().receivers, std::vector{kTwo});
+  EXPECT_TRUE(broker.fetch_as(kTwo, 1)->is_withheld);
+  broker.grant();
+  EXPECT_TRUE(broker.fetch_as(testing::kThree, 1)->is_withheld);
+  EXPECT_FALSE(broker.fetch_as(kTwo, 1)->is_withheld);
+  broker.grant();
+
+  broker.loop.advance(Duration::seconds(60));
+  broker.partition()->on_tick();
+  EXPECT_TRUE(broker.proposals.all.back().receivers.empty());
+  EXPECT_TRUE(broker.fetch_as(kTwo, 1)->is_withheld)
+      << "the controller may have stored that already";
+}
+
+TEST(EligibilityTest, ALeaderCommitsAloneOnlyAfterItHasNamedTheFollowersThatHaveFetched) {
+  testing::ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
+  ASSERT_TRUE(broker.produce().ok());
+  ASSERT_TRUE(broker.fetch_as(kTwo, 1).ok());
+  ASSERT_TRUE(broker.produce().ok());
+  ASSERT_FALSE(broker.fetch_as(testing::kThree, 0)->is_withheld);
+  PartitionRole role = broker.role(kOne, 1, {kOne});
+  role.shared_end = kSharedEndUnknown;
+  ASSERT_TRUE(broker.partition()->take_role(role).ok());
+  EXPECT_EQ(broker.high_watermark(), Offset(1));
+  ASSERT_EQ(broker.proposals.all.back().receivers, std::vector{testing::kThree});
+  broker.grant();
+  EXPECT_EQ(broker.high_watermark(), Offset(2));
 }
 
 TEST(EligibilityTest, ACleanShutdownDoesNotMakeUpForAnEarlierCrash) {

@@ -110,7 +110,7 @@ void PartitionMonitor::start_leading(const PartitionRole& role, Afterwards& afte
   if (guard_on("H5 a")) log.assign_epoch(role.leader_epoch);
   const MonoTime now = surroundings_.clock.now();
   const Leader::Start start{surroundings_.self,
-                            {role.leader_epoch, role.partition_epoch, role.isr, role.recovering, role.has_eligible, role.asks_for_committed_end},
+                            {role.leader_epoch, role.partition_epoch, role.isr, role.recovering, role.has_eligible, role.shared_end},
                             role.replicas,
                             log.log_end(),
                             log.high_watermark(),
@@ -483,6 +483,7 @@ Result<Partition::ReadAnswer> PartitionMonitor::read(const Read& read) {
     answer.log_start = log.log_start();
     answer.local_log_start = local_log_start(log);
     answer.end = end_for(read.isolation);
+    answer.is_withheld = leading() && leading()->withholds_from(read.replica);
     // Who fetches from a follower by an old word of its leadership must not take the end of its log for that of the partition, and begin anew.
     if (guard_on("H25 e") && !leading() && read.offset > log.log_end())
       return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the log of this follower of " + name_.str() + " ends before the fetch offset"};
@@ -610,11 +611,13 @@ void PartitionMonitor::on_isr_written(const IsrProposal& proposal, ProposalOutco
     if (!leading() || proposal.leader_epoch != leader_epoch_) return;
     const BeforeIsrChange before{leading()->committed().isr, leading()->high_watermark(), log_->log->log_end(), surroundings_.clock.now(),
                                  surroundings_.clock.wall_now()};
+    const bool had_shared_end = leading()->committed().shared_end.value >= 0;
     collect(leading()->on_isr_written(proposal, outcome, answer, before.now), after);
     update_purge_limit();
     // A replica that has left the ISR, or has not joined it, is proposed at its next fetch. So its fetch session must not skip the partition.
     const auto is_outside = [&leader = *leading()](BrokerId id) { return !leader.in_maximal_isr(id); };
     if (std::ranges::any_of(before.isr, is_outside) || std::ranges::any_of(proposal.isr, is_outside)) parked_.release_followers(after.released);
+    if (had_shared_end) parked_.release_followers(after.released);  // Records may no longer be withheld from them.
     collect_acks(after);  // min.insync.replicas may be met, or no longer
     if (!std::ranges::is_permutation(before.isr, leading()->committed().isr))
       changes.push_back(describe_isr_change(name_, surroundings_.self, before, *leading(), surroundings_.replica_lag_max));

@@ -41,9 +41,10 @@ struct PartitionRole {
   std::vector<BrokerId> adding{};
   bool has_eligible = false;  // see CommittedPartitionState
   LeaderEpoch outage_epoch{};  // of the latest election after an outage of the whole ISR; -1 if there was none
-  bool asks_for_committed_end = false;  // see CommittedPartitionState
-  bool is_restored = false;             // see Eligibility
-  // A leader commits nothing while the TermStamp of the request is being stored. Whoever clears the flag must call on_tick(). It may be null.
+  Offset shared_end{};         // see Eligibility
+  bool is_restored = false;    // see Eligibility
+  // Points to true while the TermStamp of the controller's request is not on disk yet. A leader does not advance its high watermark until then,
+  // and checks the flag in on_tick(). It is null if the request has no stamp.
   std::shared_ptr<const std::atomic<bool>> is_stamp_pending{};
 };
 
@@ -206,6 +207,7 @@ class Partition : public ReplicaControl {
     // Set for a replica that obeys a diverging epoch. Unlike `follower`, it is also set when a parked fetch reads again.
     BrokerId copier{};
     Offset copier_log_start{};
+    BrokerId replica{};  // Like `copier`, but for any version of the request.
   };
   struct ReadAnswer {
     ReadPlan plan;                      // to be run outside the lock
@@ -217,6 +219,7 @@ class Partition : public ReplicaControl {
     Offset end;                         // of what may be read now: park against it
     // Set if a replica reads below PurgedRecords::end(). With `diverging`, the replica must start again with an empty log.
     Offset purged_end{0};
+    bool is_withheld = false;  // The plan must not be run. See Leader::withholds_from().
   };
   // Errors: NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, OFFSET_NOT_AVAILABLE, KAFKA_STORAGE_ERROR,
   // UNKNOWN_LEADER_EPOCH for a replica that is not assigned.

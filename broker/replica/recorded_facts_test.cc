@@ -251,6 +251,55 @@ TEST(RecordedFacts, ACancellationThatPrecedesItsMetadataKeepsANeededReplica) {
   EXPECT_EQ(broker.strays(), 1u);
 }
 
+TEST(RecordedFacts, APostponedAndRepeatedCancellationKeepsANeededReplica) {
+  LogConfig config;
+  config.min_insync_replicas = 2;
+  Broker broker(config);
+  broker.follow({kTwo});
+  PartitionRole role = Broker::role(kTwo, 2, {kTwo, kOne});
+  role.adding = {kOne};
+  broker.table->become({{kPartition, broker.topic_id, broker.registration, role}});
+  auto& condition = broker.log()->health()->activity().condition;
+  condition = DiskCondition::hanging;
+  const PartitionView state{.leader = kTwo, .isr = role.isr, .replicas = role.replicas};
+  for (int request = 0; request < 2; ++request)
+    EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(3), true, {}, state),
+              ErrorCode::KAFKA_STORAGE_ERROR);
+  condition = DiskCondition::responsive;
+  broker.table->on_disk_recovered();
+  EXPECT_EQ(broker.strays(), 1u);
+}
+
+TEST(RecordedFacts, AnExpiredLogKeepsItsLeaderEpochAcrossRestarts) {
+  Broker broker;
+  broker.follow({kOne, kTwo}, Offset(10), Offset(10));
+  for (const bool is_clean : {true, false, true}) {
+    if (is_clean) broker.directories->close();
+    broker.restart(false);
+    const PartitionLogPtr log = broker.log();
+    const StateLock lock(*log->mutex);
+    EXPECT_EQ(log->log->epochs().entries(),
+              (std::vector<EpochStart>{{LeaderEpoch(1), Offset(10)}}));
+  }
+}
+
+TEST(RecordedFacts, ACompactedLogThatKafkaHasUsedMayLackPurgedRecords) {
+  const auto purged_end_after = [](const std::function<void(Broker&)>& meanwhile) {
+    LogConfig config;
+    config.cleanup_compact = true;
+    Broker broker(config);
+    broker.follow({kOne, kTwo}, Offset(0), Offset(8));
+    broker.directories->close();
+    meanwhile(broker);
+    broker.restart(false);
+    return broker.purged_end().value;
+  };
+  EXPECT_EQ(purged_end_after([](Broker&) {}), 0);
+  EXPECT_EQ(purged_end_after([](Broker& broker) { broker.write(kMarker, kKafkasMarker); }), 8);
+  EXPECT_EQ(purged_end_after([](Broker& broker) { (void)broker.disk.remove(kMarker); }), 8)
+      << "Kafka has crashed";
+}
+
 TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
   const auto is_kept = [](PartitionView state, int32_t epoch = 2, int64_t high_watermark = 10) {
     LogConfig config;

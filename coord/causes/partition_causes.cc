@@ -79,19 +79,23 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
   }
   const std::string needed = brokers_text(holders.empty() ? absent : holders);
   const ReportedLog& winner = partition.logs.front();
-  problem.cause += " No live replica is known to have every committed record. " +
-                   describe_logs(partition.logs) + " The log end offset is unknown for " +
-                   brokers_text(absent) + ".";
-  const auto is_named = [&](BrokerId id) { return contains(partition.isr, id); };
-  if (problem.advice.empty())
-    problem.advice = "Start or repair " + needed + ".";
-  else if (std::erase_if(holders, is_named); !holders.empty())
-    problem.advice +=
-        " You can also start " + brokers_text(holders) + ", which may have all records.";
+  problem.cause +=
+      " No live replica is known to have every committed record. " + describe_logs(partition.logs);
+  if (absent.empty()) {
+    problem.cause += " The records that would show which log is the newest have expired.";
+    problem.advice = "If consumers can accept that offsets are used again";
+  } else {
+    problem.cause += " The log end offset is unknown for " + brokers_text(absent) + ".";
+    const auto is_named = [&](BrokerId id) { return contains(partition.isr, id); };
+    if (problem.advice.empty())
+      problem.advice = "Start or repair " + needed + ".";
+    else if (std::erase_if(holders, is_named); !holders.empty())
+      problem.advice +=
+          " You can also start " + brokers_text(holders) + ", which may have all records.";
+    problem.advice += " If the data of " + needed + " is lost for good";
+  }
   problem.advice +=
-      " If the data of " + needed +
-      " is lost for good, kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type "
-      "unclean --topic " +
+      ", kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type unclean --topic " +
       name.topic + " --partition " + std::to_string(name.partition.value) + " elects broker " +
       std::to_string(winner.broker.value) + ", and any records " +
       (winner.end.value < 0 ? "that it lacks"

@@ -47,7 +47,9 @@ Effects ControllerCore::on(const ControllerElected& event) {
   for (const TopicAssignment& topic : event.topics) add_topic(topic);
   for (const auto& [tp, state] : event.states)
     if (picture_.partition(tp) != nullptr)
-      picture_.put_state(tp, after_foreign_controllers(state, own_controllers_since_));
+      picture_.put_state(
+          tp, after_foreign_controllers(state, picture_.partition(tp)->assignment.replicas,
+                                        own_controllers_since_));
   for (const TopicPartition& tp : event.unreadable) picture_.put_unreadable(tp, {});
   inquiries_.set_generation(event.generation);
   if (!event.generation.is_applied && !event.generation.is_confirmed) distrust_all_states();
@@ -375,9 +377,10 @@ Effects ControllerCore::on(const PartitionStatesRepaired& event) {
   for (const auto& [tp, state] : event.states) {
     const std::optional<Replicas> failed = picture_.take_unreadable(tp);
     if (!failed || picture_.partition(tp) == nullptr) continue;
-    picture_.put_state(
-        tp,
-        state ? std::optional(after_foreign_controllers(*state, own_controllers_since_)) : state);
+    picture_.put_state(tp, state ? std::optional(after_foreign_controllers(
+                                       *state, picture_.partition(tp)->assignment.replicas,
+                                       own_controllers_since_))
+                                 : state);
     outbox_.metadata(tp);
     outbox_.tell_replicas(tp);
     mark(tp);
@@ -448,9 +451,9 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
       LeaderAndIsr state = *partition->state;
       state.isr = asked.isr;
       state.recovering = asked.recovering;
-      state.eligibility =
-          eligible_.after(tp, state, asked.min_insync_replicas, asked.committed_end);
-      if (state != answer.state) {
+      state.eligibility = eligible_.after(tp, state, asked);
+      // A late copy of an earlier proposal must not undo the ones after it.
+      if (state != answer.state && asked.partition_epoch == state.partition_epoch) {
         propose(effects, {tp, Cause::alter_partition, std::move(state), false,
                           alter_answer_->partitions.size()});
       }

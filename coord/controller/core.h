@@ -158,6 +158,7 @@ class ControllerCore {
   bool has_restarted(BrokerId id) const;
   // Returns true if propose() would replace the leader of `state` or shrink its ISR.
   bool can_improve(const TopicPartition& tp, const LeaderAndIsr& state) const;
+  bool must_rewrite(const TopicPartition& tp, const LeaderAndIsr& state) const;
   std::optional<LeaderAndIsr> decide_by_logs(const TopicPartition& tp, Effects& effects) const;
   // Returns nullopt if the config must be queried first. All marked partitions are then decided
   // again.

@@ -64,8 +64,7 @@ void ControllerCore::propose_marked(Effects& effects) {
     }
     if (inquiries_.update(tp)) reassignments_.resume_after_inquiry(tp);
     std::optional<LeaderAndIsr> state = decide(tp, *partition, decided);
-    // The state znode is gone.
-    if (!state && partition->state && partition->state->partition_epoch.value < 0 &&
+    if (!state && partition->state && must_rewrite(tp, *partition->state) &&
         !picture_.is_deleting(tp.topic)) {
       state = partition->state;
       state->leader_epoch = state->leader_epoch.next();
@@ -145,6 +144,14 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp,
 bool ControllerCore::has_restarted(BrokerId id) const {
   return std::any_of(restarted_.begin(), restarted_.end(),
                      [id](const LiveBroker& broker) { return broker.view.id == id; });
+}
+
+bool ControllerCore::must_rewrite(const TopicPartition& tp, const LeaderAndIsr& state) const {
+  if (state.partition_epoch.value < 0) return true;  // The state znode is gone.
+  // A foreign controller does not maintain the shared end, and a leader learns it only in a new
+  // epoch.
+  return state.controller_epoch < own_controllers_since_ && state.leader.value >= 0 &&
+         !inquiries_.contains(tp) && eligible_.after(tp, state).shared_end.value >= 0;
 }
 
 bool ControllerCore::can_improve(const TopicPartition& tp, const LeaderAndIsr& state) const {
@@ -407,7 +414,9 @@ void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutco
     if (current) current->partition_epoch = PartitionEpoch();
     if (current && proposal.cause == Cause::alter_partition) mark(proposal.tp);
   }
-  if (current) current = after_foreign_controllers(*current, own_controllers_since_);
+  if (current)
+    current = after_foreign_controllers(
+        *current, picture_.partition(proposal.tp)->assignment.replicas, own_controllers_since_);
   if (!current) inquiries_.end(proposal.tp);
   picture_.put_state(proposal.tp, std::move(current));
   outbox_.metadata(proposal.tp);

@@ -46,12 +46,11 @@ struct ReplicaLog {
   Offset high_watermark{};
   LogIntegrity integrity = LogIntegrity::unknown;
   int32_t min_insync_replicas = 0;
-  // These two are reported only for a restored state.
-  Offset start{};
-  std::map<Offset, LeaderEpoch> epochs{};  // the latest leader epochs, by their start offsets
+  Offset start{};                          // only for a restored state
+  std::map<Offset, LeaderEpoch> epochs{};  // the latest leader epochs, by their start offsets; only for a state without a leader
 };
 using ReplicaLogs = std::map<BrokerId, ReplicaLog>;
-// Orders logs by their last leader epoch, and then by their end. A log that retention has emptied has no epoch, so only its end counts.
+// Orders logs by their last leader epoch, and then by their end. A log that retention has emptied has no last record, so only its end counts.
 bool ends_before(const ReplicaLog& a, const ReplicaLog& b);
 
 bool contains(const Replicas& replicas, BrokerId id);
@@ -61,7 +60,8 @@ Replicas difference(const Replicas& replicas, const Replicas& removed);
 // "1,2,3"
 std::string str(const Replicas& replicas);
 
-// Returns the leader epoch for `elected`, after an outage or beside a doubted replica. ZooKeeper may have been restored without any live broker
+// Returns the leader epoch for `elected` after an outage, or while a replica's registration may come from a backup.
+// ZooKeeper may have been restored without any live broker
 // knowing it, and two leaders in one epoch could write different records that followers would take for equal. So each replica takes such epochs
 // from blocks of its own. A known restore also skips all epochs that an absent replica can plausibly have.
 LeaderEpoch epoch_after_outage(const LeaderAndIsr& elected, const Replicas& replicas, bool is_restored);

@@ -35,10 +35,9 @@ class EligibleReplicas {
   void forget_topic(const std::string& topic) { reported_.erase(topic); }
 
   // Returns the eligibility that goes with `next`, the successor of the partition's current state.
-  // `leaders_minimum` is the min.insync.replicas of a leader that has proposed `next`, or 0.
-  // `committed_end` is that leader's AlterIsr::committed_end.
-  Eligibility after(const TopicPartition& tp, const LeaderAndIsr& next, int32_t leaders_minimum = 0,
-                    Offset committed_end = {}) const;
+  // `asked` is the request of a leader that has proposed `next`.
+  Eligibility after(const TopicPartition& tp, const LeaderAndIsr& next,
+                    const AlterIsr& asked = {}) const;
   // The same for a step of a reassignment. The replicas that it takes out of the ISR are deleted.
   Eligibility after_reassignment(const TopicPartition& tp, const LeaderAndIsr& next) const;
 
@@ -48,6 +47,10 @@ class EligibleReplicas {
   bool has_report(const std::string& topic) const { return reported_.contains(topic); }
 
  private:
+  // Sets `shared_end` and `receivers` in `result`, which has the other fields.
+  void add_sharing(const PartitionPicture& partition, const LeaderAndIsr& next,
+                   const AlterIsr& asked, Eligibility& result) const;
+
   const Picture& picture_;
   const LogInquiries& inquiries_;
   const ConfiguredMinimum configured_;
@@ -56,6 +59,7 @@ class EligibleReplicas {
 
 // Makes the cautious assumptions about a state from before `own_controllers_since`. Controllers of
 // Kafka and earlier releases record no outages, and may have let a leader commit despite the ELR.
-LeaderAndIsr after_foreign_controllers(LeaderAndIsr state, ControllerEpoch own_controllers_since);
+LeaderAndIsr after_foreign_controllers(LeaderAndIsr state, const Replicas& replicas,
+                                       ControllerEpoch own_controllers_since);
 
 }  // namespace quokka

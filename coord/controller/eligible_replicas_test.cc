@@ -44,8 +44,11 @@ class EligibleReplicasTest : public ::testing::Test, public CoreHarness {
     handle(LogInquiryHalfOver{});
     handle(LogInquiryHalfOver{});
   }
-  void propose(Replicas isr) {
-    const LeaderAndIsr state = states.at(tp_);
+  void propose(Replicas isr, Offset shared_end = {}) {
+    propose_in(states.at(tp_), std::move(isr), shared_end);
+  }
+  void propose_in(const LeaderAndIsr& state, Replicas isr, Offset shared_end,
+                  Replicas receivers = {}) {
     const AlterIsr asked{"t",
                          {},
                          tp_.partition,
@@ -56,7 +59,8 @@ class EligibleReplicasTest : public ::testing::Test, public CoreHarness {
                          false,
                          min_isr_,
                          {},
-                         Offset(40)};
+                         shared_end,
+                         std::move(receivers)};
     handle(AlterPartitionRequested{{state.leader, registered.at(state.leader), 3, {asked}}});
   }
   void report_min_isr() {
@@ -65,10 +69,14 @@ class EligibleReplicasTest : public ::testing::Test, public CoreHarness {
         LeaderAndIsrAnswered{id, registered.at(id), {{tp_, {ErrorCode::NONE, set_log(1, 100)}}}});
   }
   // Broker 1 commits the records from offset 40 on alone.
-  void lower_min_isr_and_fail_all() {
+  void lower_min_isr() {
     fail({3, 2});
     min_isr_ = 1;
     propose({BrokerId(1)});
+    propose({BrokerId(1)}, Offset(40));
+  }
+  void lower_min_isr_and_fail_all() {
+    lower_min_isr();
     fail({1});
   }
   int32_t leader() const { return states.at(tp_).leader.value; }
@@ -98,21 +106,135 @@ TEST_F(EligibleReplicasTest, E1AReplicaThatLeftAfterTheLastCommitLeads) {
   EXPECT_EQ(elr(), "");
 }
 
-TEST_F(EligibleReplicasTest, AnEmptyLogFromBeforeAnUncleanElectionDoesNotWinByItsOffsets) {
-  fail({3, 2, 1});
-  start(3, 50);
+// Broker 3 has led from offset 50 on, after an unclean election, and has failed again.
+class ExpiredLogTest : public EligibleReplicasTest {
+ protected:
+  ExpiredLogTest() {
+    fail({3, 2, 1});
+    start(3, 50);
+    handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+    unclean_ = states.at(tp_).leader_epoch;
+    fail({3});
+    set_log(1, 100);
+    set_log(2, 10);
+  }
+  void expire(int32_t id, int64_t end, LeaderEpoch epoch) {
+    ReplicaLog& log = set_log(id, end, LogIntegrity::unverified);
+    log.last_epoch = LeaderEpoch(-1);
+    log.high_watermark = log.end;
+    if (epoch.value >= 0) log.epochs[log.end] = epoch;
+  }
+  int32_t leader_after_start() {
+    for (const int32_t id : {1, 2, 3}) start(id);
+    time_out();
+    return leader();
+  }
+
+  LeaderEpoch unclean_;
+};
+
+TEST_F(ExpiredLogTest, AnOldOneDoesNotWinByItsOffsets) {
+  expire(1, 100, LeaderEpoch(0));
+  set_log(3, 80, LogIntegrity::unverified).last_epoch = unclean_;
+  EXPECT_EQ(leader_after_start(), 3);
+}
+
+TEST_F(ExpiredLogTest, ANewOneBeatsOldRecordsWhenTheLeaderHasLostItsDisk) {
+  expire(2, 500, unclean_);
+  set_log(3, 0, LogIntegrity::recreated);
+  EXPECT_EQ(leader_after_start(), 2);
+}
+
+TEST_F(ExpiredLogTest, RecordsThatTheUncleanElectionGaveUpDoNotReturn) {
+  expire(3, 80, unclean_);
+  EXPECT_EQ(leader_after_start(), 3);
+}
+
+TEST_F(ExpiredLogTest, TheOperatorDecidesIfItsEpochIsUnknown) {
+  expire(2, 500, LeaderEpoch(-1));
+  set_log(3, 0, LogIntegrity::recreated);
+  EXPECT_EQ(leader_after_start(), -1);
   handle(ElectionsRequested{ElectionType::unclean, {tp_}});
-  ASSERT_EQ(leader(), 3);
-  const LeaderEpoch unclean = states.at(tp_).leader_epoch;
-  fail({3});
-  ReplicaLog& expired = set_log(1, 100);
-  expired.last_epoch = LeaderEpoch(-1);
-  expired.high_watermark = Offset(100);
-  set_log(3, 80, LogIntegrity::unverified).last_epoch = unclean;
-  start(1);
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(EligibleReplicasTest, ACrashedSoleLeaderWaitsForAFollowerThatWasCatchingUp) {
+  lower_min_isr();
+  propose_in(states.at(tp_), {BrokerId(1)}, Offset(45), {BrokerId(3)});
+  fail({1});
+  start(1, 50, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  ReplicaLog& log = set_log(3, 80, LogIntegrity::unverified);
+  log.last_epoch = log.epochs[Offset(60)] = LeaderEpoch(2);
   start(3);
   time_out();
+  EXPECT_EQ(leader(), 3) << "broker 2 has not fetched, so it need not return";
+  EXPECT_EQ(unclean_elections(), 0u);
+}
+
+TEST_F(EligibleReplicasTest, AFormerMemberWhoseLogBranchesOffDoesNotBeatASoleLeader) {
+  lower_min_isr();
+  propose_in(states.at(tp_), {BrokerId(1)}, Offset(45), {BrokerId(2)});
+  fail({1});
+  ReplicaLog& log = set_log(2, 101);
+  log.last_epoch = log.epochs[Offset(90)] = LeaderEpoch(1);
+  start(2);
+  start(1, 100);
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(EligibleReplicasTest, ACrashedSoleLeaderDoesNotWaitForAReplicaThatHasNotFetched) {
+  lower_min_isr_and_fail_all();
+  start(1, 30, LogIntegrity::unverified);
+  start(2, 35);
+  time_out();
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(EligibleReplicasTest, AnExpiredLeaderBeatsTheUncommittedTailOfItsPredecessor) {
+  lower_min_isr_and_fail_all();
+  ReplicaLog& log = set_log(1, 120, LogIntegrity::unverified);
+  log.last_epoch = LeaderEpoch(-1);
+  log.epochs[log.end] = LeaderEpoch(2);
+  start(2, 150);
+  start(1);
+  time_out();
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(EligibleReplicasTest, ASoleLeaderGetsASharedEndAfterAForeignController) {
+  lower_min_isr();
+  states.at(tp_).eligibility = {};
+  const LeaderEpoch before = states.at(tp_).leader_epoch;
+  own_controllers_since = ControllerEpoch(3);
+  elect(ControllerEpoch(3));
+  EXPECT_EQ(states.at(tp_).eligibility.shared_end, kSharedEndUnknown);
+  EXPECT_EQ(quokka::str(states.at(tp_).eligibility.last_known), "2,3");
+  EXPECT_EQ(states.at(tp_).leader_epoch, before.next());
+}
+
+TEST_F(EligibleReplicasTest, TheOperatorDecidesBetweenAnExpiredFollowerAndALongerOldTail) {
+  lower_min_isr_and_fail_all();
+  ReplicaLog& log = set_log(3, 120);
+  log.last_epoch = LeaderEpoch(-1);
+  log.epochs[log.end] = LeaderEpoch(2);
+  start(1, 0, LogIntegrity::recreated);
+  start(2, 150);
+  start(3);
+  EXPECT_EQ(leader(), -1);
+  handle(ElectionsRequested{ElectionType::unclean, {tp_}});
   EXPECT_EQ(leader(), 3);
+}
+
+TEST_F(EligibleReplicasTest, ALateProposalDoesNotRemoveAReceiver) {
+  lower_min_isr();
+  const LeaderAndIsr earlier = states.at(tp_);
+  propose_in(states.at(tp_), {BrokerId(1)}, Offset(45), {BrokerId(2)});
+  propose_in(earlier, {BrokerId(1)}, Offset(40));
+  EXPECT_EQ(states.at(tp_).eligibility.receivers, Replicas{BrokerId(2)});
+  propose({BrokerId(1)}, Offset(70));
+  EXPECT_EQ(states.at(tp_).eligibility, (Eligibility{{}, {BrokerId(2)}, Offset(70)}));
 }
 
 TEST_F(EligibleReplicasTest, E4TheLastInSyncReplicaIsNotTrustedAfterACrash) {

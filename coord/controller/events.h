@@ -177,7 +177,8 @@ struct AlterIsr {
   int32_t min_insync_replicas = 0;  // the value that the leader applies; 0 if it does not report it
   // If this is not -1, the leader proposes no ISR, but asks for a leader epoch above this one.
   LeaderEpoch leader_epoch_above{};
-  Offset committed_end{};  // no record from this offset on is committed; -1 if it is not reported
+  Offset shared_end{};   // the leader's log end offset, or -1 if `receivers` is not reported
+  Replicas receivers{};  // see Eligibility
 };
 struct AlterIsrRequest {
   BrokerId broker;

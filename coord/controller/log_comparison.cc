@@ -1,10 +1,30 @@
 #include "coord/controller/log_comparison.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "protocol/base/guard.h"
 
 namespace quokka {
+namespace {
+
+// A log that retention has emptied has no last record, but keeps the leader epoch at its end.
+// Returns -1 if that is lost, as after a start of Kafka or an earlier release.
+LeaderEpoch end_epoch(const ReplicaLog& log) {
+  return log.last_epoch.value >= 0 || log.epochs.empty() || log.end.value <= 0
+             ? log.last_epoch
+             : log.epochs.rbegin()->second;
+}
+
+// True if the epochs of `later` show that it lacks the last record of `log`. A later epoch does not
+// rule that out: its replica may have led briefly, before that record was committed.
+bool branches_off(const ReplicaLog& later, const ReplicaLog& log) {
+  const auto after = later.epochs.lower_bound(log.end);
+  return log.last_epoch.value >= 0 && after != later.epochs.begin() &&
+         std::prev(after)->second != log.last_epoch;
+}
+
+}  // namespace
 
 LogComparison::LogComparison(const LeaderAndIsr& state, const Replicas& replicas,
                              const Replicas& online, const ReplicaLogs& logs)
@@ -15,9 +35,47 @@ LogComparison::LogComparison(const LeaderAndIsr& state, const Replicas& replicas
     if (is_holder) holders_.push_back(id);
     if (is_holder || contains(state.eligibility.last_known, id)) candidates_.push_back(id);
   }
-  const Offset shared_end = state.eligibility.last_known_end;
+  const Offset shared_end = state.eligibility.shared_end;
   const std::optional<BrokerId> best = longest_of(holders_);
-  if (shared_end.value >= 0 && best && logs.at(*best).end >= shared_end) candidates_ = holders_;
+  if (best && logs.at(*best).integrity != LogIntegrity::recreated) best_holder_ = &logs.at(*best);
+  const bool has_shared =
+      best_holder_ != nullptr && shared_end.value >= 0 && best_holder_->end >= shared_end;
+  const auto adds_nothing = [&](BrokerId id) {
+    if (has_shared && !contains(state.eligibility.receivers, id)) return true;
+    if (!contains(responders_, id) || logs.at(id).end.value < 0) return false;
+    const ReplicaLog& log = logs.at(id);
+    return may_be_outdated(id) || (best_holder_ != nullptr && (!ends_before(*best_holder_, log) ||
+                                                               branches_off(log, *best_holder_)));
+  };
+  for (const BrokerId id : difference(candidates_, holders_))
+    if (adds_nothing(id)) std::erase(candidates_, id);
+}
+
+bool LogComparison::may_be_outdated(BrokerId id) const {
+  if (contains(holders_, id)) return false;
+  const LeaderEpoch epoch = end_epoch(logs_.at(id));
+  if (epoch.value >= 0 && best_holder_ != nullptr) return epoch < end_epoch(*best_holder_);
+  if (epoch.value >= 0)
+    return std::ranges::any_of(responders_, [&](BrokerId other) {
+      const bool is_one_empty =
+          std::min(logs_.at(id).last_epoch, logs_.at(other).last_epoch).value < 0;
+      return is_one_empty && epoch < end_epoch(logs_.at(other));
+    });
+  // Committed offsets are reused only after an outage. A receiver has matched the last leader's
+  // log.
+  const Eligibility& facts = state_.eligibility;
+  return facts.outage_epoch.value >= 0 && !contains(facts.receivers, id) &&
+         std::ranges::any_of(responders_,
+                             [&](BrokerId other) { return logs_.at(other).last_epoch.value >= 0; });
+}
+
+bool LogComparison::may_reuse_offsets() const {
+  const std::optional<BrokerId> leader = winner();
+  if (best_holder_ != nullptr || !leader || logs_.at(*leader).end.value < 0) return false;
+  return std::ranges::any_of(responders_, [&](BrokerId id) {
+    const ReplicaLog &log = logs_.at(id), &best = logs_.at(*leader);
+    return log.end > best.end && (end_epoch(log).value < 0 || best.last_epoch.value < 0);
+  });
 }
 
 bool LogComparison::has_intact_holder() const {
@@ -34,7 +92,8 @@ bool LogComparison::has_trusted_holder() const {
 }
 
 bool LogComparison::is_conclusive() const {
-  if (has_trusted_holder() || responders_.size() == replicas_.size()) return true;
+  if (has_trusted_holder()) return true;
+  if (responders_.size() == replicas_.size()) return !may_reuse_offsets();
   int32_t compared = 0;
   int32_t needed = 0;  // stays 0 if the holders are of earlier releases, which do not report it
   for (const BrokerId id : intersection(holders_, responders_)) {
@@ -71,11 +130,8 @@ std::optional<BrokerId> LogComparison::winner() const {
       !in_sync.empty() && !(is_usable && (contains(state_.isr, *best) || has_intact_holder())))
     return in_sync.front();
   if (has_intact_holder()) return best;
-  // The offsets of an empty log may stem from the time before an unclean election.
   Replicas comparable = responders_;
-  const auto is_empty = [&](BrokerId id) { return logs_.at(id).last_epoch.value < 0; };
-  if (state_.eligibility.outage_epoch.value >= 0 && !std::ranges::all_of(responders_, is_empty))
-    std::erase_if(comparable, is_empty);
+  std::erase_if(comparable, [this](BrokerId id) { return may_be_outdated(id); });
   if (!is_usable) {
     if (const Replicas held = unmeasured_of(candidates_); !held.empty()) return held.front();
     const std::optional<BrokerId> longest = longest_of(comparable);
@@ -83,14 +139,15 @@ std::optional<BrokerId> LogComparison::winner() const {
     if (others.empty() || (longest && logs_.at(*longest).end.value > 0)) return longest;
     return others.front();
   }
-  // A later epoch alone proves nothing for a replica that is not a candidate: it may have led
-  // briefly, and the records that it lacks may have been committed afterwards.
+  // A replica that is not a candidate wins only if its log is known to contain the best one.
   const ReplicaLog& log = logs_.at(*best);
   Replicas supersets = comparable;
   std::erase_if(supersets, [&](BrokerId id) {
     const ReplicaLog& other = logs_.at(id);
     const bool includes_best = log.last_epoch.value < 0 || other.last_epoch == log.last_epoch ||
-                               other.high_watermark >= log.end;
+                               other.high_watermark >= log.end ||
+                               (!other.epochs.empty() && other.epochs.begin()->first < log.end &&
+                                !branches_off(other, log));
     return !includes_best || !ends_before(log, other);
   });
   return supersets.empty() ? best : longest_of(supersets);

@@ -32,6 +32,12 @@ class LogComparison {
   std::optional<LeaderAndIsr> elect() const;
 
  private:
+  // ends_before() compares an empty log by its end offset alone, but later leaders may have reused
+  // offsets. True if that could let this responder beat a log of a later epoch.
+  bool may_be_outdated(BrokerId id) const;
+  // True if all holders have lost their logs, and expired records leave it open whether a log that
+  // ends after the winner's is older.
+  bool may_reuse_offsets() const;
   std::optional<BrokerId> longest_of(const Replicas& replicas) const;
   // The responders among `replicas` that do not report a log end offset, as Apache Kafka.
   Replicas unmeasured_of(const Replicas& replicas) const;
@@ -41,7 +47,8 @@ class LogComparison {
   const ReplicaLogs& logs_;
   Replicas responders_;
   Replicas holders_;
-  // The holders, and the last known ELR unless a holder has all records that it helped to commit.
+  const ReplicaLog* best_holder_ = nullptr;  // their longest log, unless it was recreated
+  // The holders, and the last known ELR unless a holder is known to have their records.
   Replicas candidates_;
 };
 

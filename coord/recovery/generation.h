@@ -11,8 +11,8 @@ namespace quokka {
 // the next controller only compares the logs once more.
 void mark_generation_applied(ZookeeperSession& session, int32_t generation);
 
-// Begins a generation above `lost` that only holds deletions, unless there is one. It is for a
-// witness of lost configs that knows nothing about partition states.
+// Begins a generation above `lost`, unless one exists. It activates the DeletionHold but starts no
+// elections, because the caller knows only that a config was lost.
 void hold_deletions(ZookeeperSession& session, int32_t lost, Function<void(Status)> done);
 
 // Allows deletions again. Partitions that only the awaited brokers can have become offline ones,

@@ -57,12 +57,13 @@ class MetadataHash {
   void add_one(const PartitionView& partition) {
     const auto& [index, leader, leader_epoch, controller_epoch, partition_epoch, isr, replicas,
                  offline, recovering, eligibility, logs, full] = partition;
-    const auto& [eligible, last_known, last_known_end, min_isr, outage, is_restored] = eligibility;
+    const auto& [eligible, last_known, shared_end, min_isr, outage, is_restored, receivers] =
+        eligibility;
     add(index, leader, leader_epoch, controller_epoch, partition_epoch, isr, replicas, offline,
         recovering, eligible, last_known, logs, full);
     // Without these facts, the digest equals that of release 0.4.0.
     if (eligibility != Eligibility{eligible, last_known})
-      add(last_known_end, min_isr, outage, is_restored);
+      add(shared_end, min_isr, outage, is_restored, receivers);
   }
 
   uint64_t value_ = 0;

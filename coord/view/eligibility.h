@@ -1,6 +1,7 @@
 // The parts of a partition's state that decide an election when the whole ISR has failed. PURE.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -9,16 +10,22 @@
 
 namespace quokka {
 
+// The value of Eligibility::shared_end until the leader has reported its log end offset.
+inline constexpr Offset kSharedEndUnknown{INT64_MAX};
+
 // The facts about a partition's past that the controller stores beside the ISR.
 struct Eligibility {
   // The eligible leader replicas (ELR, KIP-966), which left the ISR after the last record was
   // committed. A leader does not advance its high watermark while there is one.
   std::vector<BrokerId> eligible;
-  // Former members of the ISR or ELR that may lack committed records, but may also have some that a
-  // crash takes from a small ISR. An election compares their logs, but does not take them as proof.
+  // Replicas that may lack committed records, but may also have some that a crash takes from a
+  // small ISR: former members of the ISR or ELR, and followers that have fetched from a sole
+  // leader. An election compares their logs, but does not take them as proof.
   std::vector<BrokerId> last_known;
-  // They have helped to commit no record from this offset on. It is -1 until a leader reports it.
-  Offset last_known_end{};
+  // The members of `last_known`, except `receivers`, have no acknowledged record from this offset
+  // on. An election ignores them if a log in the ISR or ELR reaches it. -1 means that the leader
+  // reports neither this offset nor `receivers`.
+  Offset shared_end{};
   // The min.insync.replicas under which the ISR became too small, if that was above 2. It still
   // applies to the earlier records if the config is lowered.
   int32_t min_isr = 0;
@@ -26,6 +33,8 @@ struct Eligibility {
   LeaderEpoch outage_epoch{};
   // The state is older than the logs. There is no leader until all of them have been compared.
   bool is_restored = false;
+  // The members of `last_known` to which a sole leader still sends records.
+  std::vector<BrokerId> receivers{};
 
   bool empty() const { return eligible.empty() && last_known.empty(); }
   bool operator==(const Eligibility&) const = default;

@@ -35,7 +35,7 @@ struct Broker {
   bool has_eligibility = false;        // also ours: it obeys eligible leader replicas and reports the integrity of its logs
   bool has_heartbeats = false;         // also ours: see BrokerView
   bool has_metadata_digests = false;   // It accepts the omissions of MetadataDeltas.
-  bool has_generations = false;        // It notices a restored ZooKeeper, and reports Eligibility::last_known_end.
+  bool has_generations = false;        // It notices a restored ZooKeeper, and reports Eligibility::shared_end.
 
   bool operator==(const Broker&) const = default;
 };

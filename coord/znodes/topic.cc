@@ -81,7 +81,8 @@ std::string encode(const PartitionState& state) {
   json.field("leader_epoch", state.leader_epoch.value).ids("isr", state.isr);
   if (!state.eligibility.eligible.empty()) json.ids("quokka_elr", state.eligibility.eligible);
   if (!state.eligibility.last_known.empty()) json.ids("quokka_last_known_elr", state.eligibility.last_known);
-  if (state.eligibility.last_known_end.value >= 0) json.field("quokka_last_known_end", state.eligibility.last_known_end.value);
+  if (!state.eligibility.receivers.empty()) json.ids("quokka_receivers", state.eligibility.receivers);
+  if (state.eligibility.shared_end.value >= 0) json.field("quokka_shared_end", state.eligibility.shared_end.value);
   if (state.eligibility.min_isr > 0) json.field("quokka_min_isr", state.eligibility.min_isr);
   if (state.eligibility.outage_epoch.value >= 0) json.field("quokka_outage_epoch", state.eligibility.outage_epoch.value);
   if (state.eligibility.is_restored) json.field("quokka_restored", 1);
@@ -103,8 +104,9 @@ Result<PartitionState> parse_partition_state(const TopicPartition& partition, st
     return list == nullptr ? std::vector<BrokerId>() : brokers_of(reader.int32s(*list, key));
   };
   state.eligibility = {optional_brokers("quokka_elr"), optional_brokers("quokka_last_known_elr"),
-                       Offset(reader.integer(root, "quokka_last_known_end", -1, INT64_MAX, -1)), reader.int32(root, "quokka_min_isr", 0),
-                       LeaderEpoch(reader.int32(root, "quokka_outage_epoch", -1)), reader.int32(root, "quokka_restored", 0) != 0};
+                       Offset(reader.integer(root, "quokka_shared_end", -1, INT64_MAX, -1)), reader.int32(root, "quokka_min_isr", 0),
+                       LeaderEpoch(reader.int32(root, "quokka_outage_epoch", -1)), reader.int32(root, "quokka_restored", 0) != 0,
+                       optional_brokers("quokka_receivers")};
   state.leader_recovery_state = static_cast<LeaderRecoveryState>(reader.integer(root, "leader_recovery_state", 0, 1, 0));
   if (!reader.ok()) return reader.error();
   return state;

@@ -5,7 +5,7 @@
 // Not in Kafka: tag 25 of a partition is the leader's min.insync.replicas. In the response, it says that the partition has eligible leader replicas.
 // With tags 26 and 27, the leader proposes no ISR, but asks for a leader epoch above tag 27. Tag 26 then has its current leader epoch, and the
 // ordinary field has -1, so that a controller that does not know the tags changes nothing and responds with FENCED_LEADER_EPOCH.
-// Tag 28 is an offset from which on no record is committed.
+// Tags 28 and 29 are the log end offset and Eligibility::receivers. In the response, tag 28 is Eligibility::shared_end.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -32,7 +32,8 @@ struct AlterPartitionRequest {
       int32_t min_insync_replicas = 0;
       LeaderEpoch current_leader_epoch{-1};
       LeaderEpoch leader_epoch_above{-1};
-      Offset committed_end{-1};
+      Offset shared_end{-1};
+      Array<BrokerId> receivers{};
     };
     std::string_view topic_name;
     Uuid topic_id;
@@ -57,7 +58,8 @@ inline void fields(Codec& c, AlterPartitionRequest::TopicData::PartitionData& m)
   c.tag(m.min_insync_replicas, 25, "min_insync_replicas", always());
   c.tag(m.current_leader_epoch, 26, "current_leader_epoch", always());
   c.tag(m.leader_epoch_above, 27, "leader_epoch_above", always());
-  c.tag(m.committed_end, 28, "committed_end", always());
+  c.tag(m.shared_end, 28, "shared_end", always());
+  c.tag(m.receivers, 29, "receivers", always());
 }
 inline void fields(Codec& c, AlterPartitionRequest::TopicData& m) {
   c.field(m.topic_name, "topic_name", until(1).or_dropped());
@@ -84,6 +86,7 @@ struct AlterPartitionResponse {
       int8_t leader_recovery_state = 0;
       PartitionEpoch partition_epoch{0};
       bool has_eligible = false;
+      Offset shared_end{-1};
     };
     std::string_view topic_name;
     Uuid topic_id;
@@ -105,6 +108,7 @@ inline void fields(Codec& c, AlterPartitionResponse::TopicData::PartitionData& m
   c.field(m.leader_recovery_state, "leader_recovery_state", since(1).or_dropped());
   c.field(m.partition_epoch, "partition_epoch");
   c.tag(m.has_eligible, 25, "has_eligible", always());
+  c.tag(m.shared_end, 28, "shared_end", always());
 }
 inline void fields(Codec& c, AlterPartitionResponse::TopicData& m) {
   c.field(m.topic_name, "topic_name", until(1).or_dropped());

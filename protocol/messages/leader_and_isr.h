@@ -7,8 +7,8 @@
 // (replica_table.cc). Kafka's brokers pass over it. Replicas answer those who send it with tags 29 to 31 of a partition: the newest leader epoch that
 // they know, and the epoch and offset at which their log ends.
 // Tags 24 to 28 add their high watermark, LogIntegrity, min.insync.replicas, SpaceLevel and StoreAccess. In the request, tag 25 of a partition says
-// that it has eligible leader replicas, tag 26 asks the leader for Eligibility::last_known_end, and tags 27 and 28 are Eligibility::outage_epoch and
-// is_restored. The latter asks for the log start offset and the leader epochs, in tags 22 and 23. Tag 31 of the request says that outages are recorded.
+// that it has eligible leader replicas, and tags 27 to 29 are Eligibility::outage_epoch, is_restored and shared_end. For a partition without a leader,
+// the response has the latest leader epochs in tag 23, and for a restored one also the log start offset in tag 22.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -34,7 +34,7 @@ struct LeaderAndIsrRequest {
     bool is_new = false;
     int8_t leader_recovery_state = 0;
     bool has_eligible = false;
-    bool asks_for_committed_end = false;
+    Offset shared_end{-1};
     LeaderEpoch outage_epoch{-1};
     bool is_restored = false;
   };
@@ -75,7 +75,7 @@ inline void fields(Codec& c, LeaderAndIsrRequest::LeaderAndIsrPartitionState& m)
   c.field(m.is_new, "is_new", since(1).or_dropped());
   c.field(m.leader_recovery_state, "leader_recovery_state", since(6));
   c.tag(m.has_eligible, 25, "has_eligible", since(4));
-  c.tag(m.asks_for_committed_end, 26, "asks_for_committed_end", since(4));
+  c.tag(m.shared_end, 29, "shared_end", since(4));
   c.tag(m.outage_epoch, 27, "outage_epoch", since(4));
   c.tag(m.is_restored, 28, "is_restored", since(4));
 }

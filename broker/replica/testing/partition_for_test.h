@@ -114,6 +114,7 @@ class ReplicasOnMemory {
     read.last_fetched_epoch = LeaderEpoch(last_epoch);
     read.follower = Leader::FollowerFetch{follower, epoch, Offset(offset), Offset(0), true};
     read.copier = follower;
+    read.replica = follower;
     return partition()->read(read);
   }
   Offset high_watermark() const { return partition()->state().high_watermark; }
@@ -123,7 +124,8 @@ class ReplicasOnMemory {
   void grant() {
     const IsrProposal granted = proposals.all.back();
     partition()->on_isr_written(granted, ProposalOutcome::done,
-                                CommittedPartitionState{granted.leader_epoch, PartitionEpoch(granted.partition_epoch.value + 1), granted.isr, false});
+                                CommittedPartitionState{granted.leader_epoch, PartitionEpoch(granted.partition_epoch.value + 1), granted.isr, false, false,
+                                                        granted.shared_end});
   }
 
   MemoryDisk disk;

@@ -55,7 +55,8 @@ std::string update_metadata(const MetadataSend& send, int16_t version) {
       state.is_recovering = view.recovering;
       state.elr = view.eligibility.eligible;
       state.last_known_elr = view.eligibility.last_known;
-      state.last_known_end = view.eligibility.last_known_end;
+      state.shared_end = view.eligibility.shared_end;
+      state.receivers = view.eligibility.receivers;
       state.min_isr = view.eligibility.min_isr;
       state.outage_epoch = view.eligibility.outage_epoch;
       state.is_restored = view.eligibility.is_restored;
@@ -133,7 +134,7 @@ AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, cons
       state.is_new = partition.is_new;
       const Eligibility& facts = partition.state.eligibility;
       state.has_eligible = !facts.eligible.empty();
-      state.asks_for_committed_end = !facts.last_known.empty() && facts.last_known_end.value < 0;
+      state.shared_end = facts.shared_end;
       state.outage_epoch = facts.outage_epoch;
       state.is_restored = facts.is_restored;
       if (version >= kFirstOfRecoveryState) state.leader_recovery_state = partition.state.recovering ? 1 : 0;

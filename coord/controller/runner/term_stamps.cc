@@ -15,7 +15,8 @@ bool ControllerRunner::Shell::needs_term_stamp(const Effects& effects) const {
     const PartitionPicture* partition = core_->picture().partition(write.tp);
     if (partition == nullptr || !partition->state) return true;
     const LeaderAndIsr& before = *partition->state;
-    return !difference(before.isr, write.state.isr).empty() || !before.eligibility.empty();
+    return !difference(before.isr, write.state.isr).empty() || !before.eligibility.empty() ||
+           before.eligibility.shared_end.value >= 0;
   });
 }
 

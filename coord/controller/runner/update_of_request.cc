@@ -23,10 +23,11 @@ PartitionView partition_of(const State& state) {
   view.recovering = state.is_recovering;
   view.eligibility = {{state.elr.begin(), state.elr.end()},
                       {state.last_known_elr.begin(), state.last_known_elr.end()},
-                      state.last_known_end,
+                      state.shared_end,
                       state.min_isr,
                       state.outage_epoch,
-                      state.is_restored};
+                      state.is_restored,
+                      {state.receivers.begin(), state.receivers.end()}};
   for (const auto& log : state.logs)
     view.logs.push_back(
         {log.broker, log.last_epoch, log.end, static_cast<LogIntegrity>(log.integrity)});

@@ -48,6 +48,18 @@ void RestoreChecker::on_unclean_election(const TopicPartition& tp) {
     if (record.tp == tp && !record.acknowledgement.empty()) record.may_be_stray = true;
 }
 
+void RestoreChecker::lose_power(BrokerMachine& victim) {
+  std::map<std::string, RecordsOnDisk> before;
+  for (const std::string& log : log_names_on(victim)) before[log] = records_on(victim, log);
+  victim.lose_power();
+  for (auto& [log, lost] : before) {
+    for (const auto& broker : cluster_.brokers)
+      for (const auto& [offset, record] : records_on(*broker, log))
+        if (lost.contains(offset) && lost.at(offset) == record) lost.erase(offset);
+    for (const auto& [offset, record] : lost) records_.at(record.number).has_lost_last_copy = true;
+  }
+}
+
 std::string RestoreChecker::broker_unrest() const {
   const znodes::Generation generation = cluster_.generation();
   for (const auto& each : cluster_.brokers) {
@@ -127,7 +139,7 @@ void RestoreChecker::check_records(const std::string& when) {
   for (uint32_t number = 0; number < records_.size(); ++number) {
     const SentRecord& record = records_[number];
     if (record.acknowledgement.empty() || present.contains(number)) continue;
-    if (record.is_expired || is_deleted(record.topic_id)) continue;
+    if (record.is_expired || record.has_lost_last_copy || is_deleted(record.topic_id)) continue;
     if (record.may_be_stray && stray.contains(number)) continue;
     return cluster_.violated(fmt::format(
         "{} {}: {} (id {}) lacks the {} record #{}, which {}",

@@ -17,6 +17,8 @@ class RestoreChecker {
   void on_retention_set(const std::string& topic, bool is_limited);
   void on_topic_deleted(TopicId id) { deleted_.insert(id); }
   void on_unclean_election(const TopicPartition& tp);
+  // Cuts the power of a broker, and excuses only the records that no disk has afterwards.
+  void lose_power(BrokerMachine& victim);
 
   bool has_limited_retention(const std::string& topic) const { return limited_.contains(topic); }
   bool is_deleted(TopicId id) const { return deleted_.contains(id); }
@@ -40,6 +42,7 @@ class RestoreChecker {
     bool is_old = false;
     bool is_expired = false;
     bool may_be_stray = false;
+    bool has_lost_last_copy = false;
     std::string acknowledgement{};  // empty if there was none
   };
   std::set<uint32_t> stray_records() const;

@@ -43,6 +43,7 @@ class RestoreWorld {
   void operate(bool takes_backup);
   void change_topic(const std::string& topic);
   void disturb_broker();
+  void lose_power_during_catch_up();
   void fail_zookeeper();
   void run_tool();
   Status run_tool_on(BrokerMachine& broker);
@@ -173,6 +174,7 @@ void RestoreWorld::operate(bool takes_backup) {
         cluster_.note("a backup is taken");
         backup_ = cluster_.zookeeper.backup();
       });
+    if (!has_lost_power_ && draw_.one_in(40)) lose_power_during_catch_up();
     draw_.one_in(3) ? disturb_broker() : change_topic(draw_.one_of(topics_));
     cluster_.run_for(pause);
   }
@@ -206,16 +208,39 @@ void RestoreWorld::change_topic(const std::string& topic) {
 void RestoreWorld::disturb_broker() {
   BrokerMachine& broker = *draw_.one_of(cluster_.brokers);
   if (broker.state() == State::down) return start(broker);
-  const auto has_second_copy = [this](const TopicPartition& tp) {
-    return cluster_.state(tp).isr.size() > 1;
-  };
-  if (!has_lost_power_ && draw_.one_in(3) && checker_.unrest().empty() &&
-      std::ranges::all_of(cluster_.partitions(), has_second_copy)) {
+  if (!has_lost_power_ && draw_.one_in(3)) {
     has_lost_power_ = true;
-    broker.lose_power();
+    checker_.lose_power(broker);
   } else {
     draw_.one_in(2) ? broker.stop() : broker.kill();
   }
+}
+
+// A follower outside the ISR may then have the only copy of records that the leader committed
+// alone.
+void RestoreWorld::lose_power_during_catch_up() {
+  const std::vector<TopicPartition> partitions = cluster_.partitions();
+  if (partitions.empty()) return;
+  const TopicPartition tp = draw_.one_of(partitions);
+  znodes::PartitionState state = cluster_.state(tp);
+  if (std::erase(state.isr, state.leader) == 0 || state.isr.empty()) return;
+  min_insync_replicas_[tp.topic] = "1";
+  admin_.set_config(tp.topic, "min.insync.replicas", "1");
+  for (const BrokerId id : state.isr) {
+    cluster_.broker(id).stop();
+    cluster_.run_for(Duration::seconds(2));
+  }
+  BrokerMachine& follower = cluster_.broker(draw_.one_of(state.isr));
+  const RecordsOnDisk before = records_on(follower, tp.str());
+  start(follower);
+  cluster_.run_until(
+      Duration::seconds(1), [&] { return records_on(follower, tp.str()) != before; },
+      Duration::millis(1));
+  follower.kill();
+  has_lost_power_ = true;
+  checker_.lose_power(cluster_.broker(state.leader));
+  start(cluster_.broker(state.leader));
+  cluster_.run_for(Duration::seconds(12));
 }
 
 void RestoreWorld::fail_zookeeper() {

@@ -135,5 +135,33 @@ TEST_F(StampsTest, RetentionWaitsForAnAbsentBrokerOnlyAfterAllHaveFailed) {
   EXPECT_FALSE(is_paused_soon());
 }
 
+TEST_F(StampsTest, AControllerThatDiesJustAfterItsElectionDoesNotCountAsForeign) {
+  const auto epoch = [this] { return cluster_.znode(znodes::kControllerEpoch); };
+  const std::string before = epoch();
+  cluster_.zookeeper.erase(std::string(znodes::kController));
+  ASSERT_TRUE(cluster_.run_until(
+      Duration::seconds(5), [&] { return epoch() != before; }, Duration::micros(10)));
+  for (const auto& each : cluster_.brokers) each->kill();
+  for (const auto& each : cluster_.brokers) each->start();
+  cluster_.run_for(Duration::seconds(5));
+  settle();
+  const ControllerEpoch last(std::stoi(epoch()));
+  EXPECT_GE(last.value, std::stoi(before) + 2);
+  EXPECT_EQ(cluster_.znode(znodes::kControllerRun),
+            znodes::encode(znodes::ControllerRun{ControllerEpoch(1), last}));
+}
+
+TEST_F(StampsTest, RetentionResumesAfterAnHourWithoutTheAbsentBrokers) {
+  const TopicPartition tp = cluster_.partitions().front();
+  BrokerMachine& own = cluster_.broker(cluster_.state(tp).leader);
+  for (const auto& each : cluster_.brokers) each->kill();
+  own.start();
+  cluster_.run_for(Duration::seconds(3590));
+  const DeletionHold& hold = replica_on(own, tp)->log()->health()->deletion_hold();
+  EXPECT_TRUE(hold.holds_retention());
+  cluster_.run_for(Duration::seconds(30));
+  EXPECT_FALSE(hold.holds_retention());
+}
+
 }  // namespace
 }  // namespace quokka::simulation
