@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/replica/partition.h"
+#include "broker/replica/replica_control.h"
 
 namespace quokka {
 namespace {
@@ -33,7 +34,7 @@ void PendingStamp::on_stored() {
   is_pending_ = false;
   for (const TopicPartition& name : std::exchange(waiting_leaders_, {}))
     if (const PartitionPtr partition = replicas_.find(name.topic, name.partition))
-      partition->on_tick();
+      partition->control().on_tick();
   resume();
 }
 

@@ -6,6 +6,7 @@
 
 #include "broker/control/control_requests.h"
 #include "broker/control/coordinator_events.h"
+#include "broker/replica/replica_control.h"
 #include "coord/znodes/failure_report.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
@@ -77,7 +78,8 @@ void end_leaderships(Services& services, const StoredTopic& topic, Incarnation s
     if (!replica) continue;
     const bool has_led = replica->state().is_leader;
     const auto role = follower_role(*replica, topic, state, self);
-    if (!(has_led || role) || !replica->step_down(state.leader, state.leader_epoch)) continue;
+    if (!(has_led || role) || !replica->control().step_down(state.leader, state.leader_epoch))
+      continue;
     if (has_led) ++ended;
     tell_coordinators_of_stop(services.get<GroupCoordinator>(),
                               services.get<TransactionCoordinator>(), topic.name, index,

@@ -57,12 +57,12 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   read.last_fetched_epoch = wish.last_fetched_epoch;
   read.leader_only = query.leader_only;
   if (query.is_from_replica() && pass.is_first) {
-    read.follower = Leader::FollowerFetch{query.replica,
-                                          query.replica_epoch,
-                                          wish.fetch_offset,
-                                          wish.follower_log_start,
-                                          view_.get()->is_live(query.replica),
-                                          pass.quiet_for};
+    read.follower = ReplicaFetch{query.replica,
+                                 query.replica_epoch,
+                                 wish.fetch_offset,
+                                 wish.follower_log_start,
+                                 view_.get()->is_live(query.replica),
+                                 pass.quiet_for};
   }
   if (query.knows_diverging_epochs) read.copier = query.replica;
   read.replica = query.replica;
@@ -121,7 +121,7 @@ void PartitionReader::on_replicated(const FetchWish& wish, const PartitionRead& 
 // leader redirects.
 bool PartitionReader::redirect(const FetchQuery& query, const FetchWish& wish,
                                const Partition& partition, PartitionRead& result) const {
-  const std::vector<Leader::Holder> holders = partition.holders(wish.fetch_offset);
+  const std::vector<InSyncFollower> holders = partition.holders(wish.fetch_offset);
   if (holders.empty()) return false;
   const std::optional<BrokerId> preferred =
       rack_aware_replica(*view_.get(), query.listener, query.rack, self_, holders);

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/replica/leader.h"
+#include "broker/replica/follower_progress.h"
 #include "coord/view/cluster_view.h"
 
 namespace quokka {
@@ -16,6 +16,6 @@ inline constexpr std::string_view kRackAwareSelector = "org.apache.kafka.common.
 // Of the in-sync `holders` of the offset the one in `rack` that is nearest to the leader; nullopt where that is the leader itself or nobody, or where
 // the chosen one has no endpoint on the consumer's listener.
 std::optional<BrokerId> rack_aware_replica(const ClusterView& view, std::string_view listener, std::string_view rack, BrokerId leader,
-                                           const std::vector<Leader::Holder>& holders);
+                                           const std::vector<InSyncFollower>& holders);
 
 }  // namespace quokka

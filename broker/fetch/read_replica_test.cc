@@ -17,7 +17,7 @@ ClusterViewPtr racks(const std::string& first, const std::string& second, const 
   return ClusterView().after(update, changes);
 }
 
-std::vector<Leader::Holder> both(int64_t end_of_two = 10, int64_t end_of_three = 10, int64_t two_caught_up_at = 5, int64_t three_caught_up_at = 5) {
+std::vector<InSyncFollower> both(int64_t end_of_two = 10, int64_t end_of_three = 10, int64_t two_caught_up_at = 5, int64_t three_caught_up_at = 5) {
   return {{kTwo, Offset(end_of_two), MonoTime{two_caught_up_at}}, {kThree, Offset(end_of_three), MonoTime{three_caught_up_at}}};
 }
 

@@ -109,7 +109,7 @@ TEST_F(BrokerAccessTest, ABrokerWritesOnlyToTopicsThatAcceptDeadLetters) {
   const PartitionPtr replica = broker_.replicas->find("orders", PartitionIndex(0));
   const auto config = std::make_shared<LogConfig>(*replica->config());
   config->errors_deadletterqueue_group_enable = true;
-  replica->set_config(config);
+  replica->control().set_config(config);
   EXPECT_TRUE(is_allowed("broker-2-dead-letters", request, 9));
   allow_cluster_action("User:broker");
   EXPECT_FALSE(is_allowed("broker-2-dead-letters", request, 9));

@@ -136,7 +136,7 @@ TEST_F(ControlRequestsTest, ALeaderCommitsOnlyWhenTheControllersStampIsStored) {
   BatchBuilder batch(BatchFields{});
   batch.add(1, bytes_of("key"), bytes_of("value"));
   ASSERT_TRUE(append_one(*partition, {BatchToAppend(batch.build(), 1), partition->leader_epoch()}).ok());
-  partition->on_tick();
+  partition->control().on_tick();
   EXPECT_EQ(partition->state().high_watermark, Offset(0));
   broker_->restore_guard.writes.at(0)();
   EXPECT_GT(partition->state().high_watermark, Offset(0));

@@ -197,7 +197,7 @@ TEST_F(FetchMemoryTest, RecordsAndLeaderChangesOfIdlePartitionsEndAWaitingPoll) 
     request_.max_wait_ms = 0;
     ASSERT_FALSE(call.outcome().is_done());
     loses_leader ? take_role(1, 7, BrokerId(2)) : append(0, 5);
-    if (loses_leader) replica(1, 7)->stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    if (loses_leader) replica(1, 7)->control().stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
     cluster_.loop.run_ready();
     expect_the_same(call);
   }
@@ -213,7 +213,7 @@ TEST_F(FetchMemoryTest, DeletingAnIdleTopicEndsAWaitingPoll) {
   for (size_t i = 0; i < deleted.size(); ++i) deleted.edit(i).leader = kLeaderDuringDelete;
   without_topics.brokers = {{BrokerId(1), {}, {}}};
   broker_.node.view.apply(without_topics);
-  replica(0, 0)->stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  replica(0, 0)->control().stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
   cluster_.loop.run_ready();
   const auto answer = call.answer<FetchResponse>();
   const auto& topics = answer->response.responses;

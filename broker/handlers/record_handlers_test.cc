@@ -321,7 +321,7 @@ TEST_F(RecordHandlersTest, ACommitThatIsReportedBeforeTheAppendIsNotLost) {
     Partition::Read read;
     read.offset = Offset(1);
     read.isolation = Isolation::log_end;
-    read.follower = Leader::FollowerFetch{BrokerId(2), {}, Offset(1), Offset(0)};
+    read.follower = ReplicaFetch{BrokerId(2), {}, Offset(1), Offset(0)};
     EXPECT_TRUE(first->read(read));
     return false;
   });
@@ -681,7 +681,7 @@ TEST_F(RecordHandlersTest, DeleteRecordsRespondsWhenTheFollowerHasDeletedOrAtIts
     Partition::Read read;
     read.offset = Offset(1);
     read.isolation = Isolation::log_end;
-    read.follower = Leader::FollowerFetch{BrokerId(2), {}, Offset(1), Offset(log_start), true};
+    read.follower = ReplicaFetch{BrokerId(2), {}, Offset(1), Offset(log_start), true};
     ASSERT_TRUE(leader->read(read).ok());
     cluster_.loop.run_ready();
   };

@@ -47,7 +47,8 @@ class TieringHandlersTest : public testing::Test {
     LogConfig config;
     config.remote_storage_enable = true;
     broker_.replicas->find("t", PartitionIndex(0))
-        ->set_config(std::make_shared<const LogConfig>(config));
+        ->control()
+        .set_config(std::make_shared<const LogConfig>(config));
   }
   // These two return the error message, or "".
   std::string alter(int8_t type, std::string_view name,

@@ -167,7 +167,7 @@ TEST_F(TransactionHandlersTest, AShorterExpirationForgetsIdleProducersAtOnce) {
   EXPECT_EQ(remembered_after(60'000), 1u);
   ConfigSources shorter;
   shorter.broker["producer.id.expiration.ms"] = "1000";
-  partition()->set_config(TopicConfigs(shorter).settings_of("orders"));
+  partition()->control().set_config(TopicConfigs(shorter).settings_of("orders"));
   EXPECT_EQ(remembered_after(60'000), 0u);
 }
 

@@ -150,7 +150,7 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
   std::vector<MonoTime> left;  // when each missing replica left the ISR
   UnderReplicated facts{
       partition.name(), self_, state.in_sync, state.min_insync_replicas, state.reassigning, {}, {}};
-  for (const Leader::Absent& each : state.absent) {
+  for (const OutOfSyncFollower& each : state.absent) {
     const bool is_registered = view->is_live(each.id);
     const bool has_failed_disk =
         seen != nullptr &&

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "broker/replica/partition_tier.h"
+#include "broker/replica/replica_control.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/log.h"
 #include "protocol/records/control_record.h"
@@ -70,11 +71,11 @@ bool extend_backwards(Seal& seal, const Partition& replica, WallTime promoted_at
 
 }  // namespace
 
-MirrorFacts facts_of(const Partition& replica) {
+MirrorFacts facts_of(Partition& replica) {
   const PartitionLog& shared = *replica.log();
   const StateLock lock(*shared.mutex);
   const Log& log = *shared.log;
-  return {replica.role_state(shared),
+  return {replica.control().role_state(shared),
           log.config(),
           log.log_start(),
           std::max(log.log_start(), log.local().start_offset()),
@@ -86,7 +87,7 @@ MirrorFacts facts_of(const Partition& replica) {
 }
 
 Offset MirrorLog::raise_start(Offset offset) const {
-  if (!replica_->raise_log_start(epoch_, offset)) return {};
+  if (!replica_->control().raise_log_start(epoch_, offset)) return {};
   const MirrorFacts facts = facts_of(*replica_);
   // Tiered storage deletes remote records only below an offset that was requested or has expired.
   if (facts.config->remote_storage_enable)
@@ -188,13 +189,15 @@ Status MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directori
                                          std::max(*cut, before.local_start))
           : Result<std::string>("");
   if (!path) return path.error();
-  if (facts_of(*replica_).log_end != end || !replica_->step_down(kNoLeader, epoch_.next()))
+  if (facts_of(*replica_).log_end != end ||
+      !replica_->control().step_down(kNoLeader, epoch_.next()))
     return role_has_changed(name);
   {
     const auto pending = shared->health()->activity().compound.begin();
     const MutexLock lock(*shared->mutex);
     Log& log = *shared->log;
-    if (!replica_->role_state(*shared).is(RoleState::Role::none, epoch_) || log.log_end() != end)
+    if (!replica_->control().role_state(*shared).is(RoleState::Role::none, epoch_) ||
+        log.log_end() != end)
       return role_has_changed(name);
     const Status status = *cut == Offset(0)
                               ? log.truncation().truncate_fully_and_start_at(*cut, now)

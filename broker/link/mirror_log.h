@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/replica/partition.h"
+#include "broker/replica/role_state.h"
 #include "coord/link/orders.h"
 #include "coord/link/source_batches.h"
 
@@ -20,7 +21,7 @@ struct MirrorFacts {
   WallTime modified;
   int64_t largest_timestamp = -1;  // in the active segment
 };
-MirrorFacts facts_of(const Partition& replica);
+MirrorFacts facts_of(Partition& replica);
 
 struct Seal {
   Offset at, end;  // of the producer boundary

@@ -6,6 +6,7 @@
 #include "broker/config/protocol_version.h"
 #include "broker/node/shutdown_takers.h"
 #include "broker/replica/leader_change.h"
+#include "broker/replica/replica_control.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/controlled_shutdown.h"
 
@@ -113,7 +114,7 @@ void ReplicationSubsystem::reconfigure(const BrokerConfig& config) {
     for (const PartitionPtr& partition : replicas_.all()) {
       LogConfigPtr& wanted = by_topic[partition->name().topic];
       if (!wanted) wanted = context_.topic_configs().settings_of(partition->name().topic);
-      if (*partition->config() != *wanted) partition->set_config(wanted);
+      if (*partition->config() != *wanted) partition->control().set_config(wanted);
     }
   });
 }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/replica/replica_control.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -64,7 +65,7 @@ void IsrProposer::verify(BrokerId joining, Items items) {
         withdraw(item);
       } else {
         flush_later();
-        item.partition->on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
+        item.partition->control().on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
       }
     }
     flush();
@@ -75,7 +76,7 @@ void IsrProposer::withdraw(const Item& item) {
   const size_t joining = *item.proposal.joining;
   log_info("Not adding broker {} to the ISR of {}: its broker epoch is no longer {}", item.proposal.isr[joining], item.partition->name(),
            item.proposal.broker_epochs[joining]);
-  item.partition->on_isr_written(item.proposal, ProposalOutcome::not_applied, std::nullopt);
+  item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_applied, std::nullopt);
 }
 
 // The broker that was to join is gone or another by now, but the set may hold it: then the high watermark has to count it (H11), until the controller says.
@@ -90,7 +91,7 @@ void IsrProposer::look_whether_written(Item item) {
       flush();
     } else {
       flush_later();
-      item.partition->on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
+      item.partition->control().on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
     }
   });
 }
@@ -190,7 +191,7 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
   if (error != ErrorCode::NONE || response == nullptr) {
     flush_later();
     for (auto& [name, item] : items)
-      item.partition->on_isr_written(item.proposal, guard_on("H12 b") ? ProposalOutcome::unknown : ProposalOutcome::superseded, std::nullopt);
+      item.partition->control().on_isr_written(item.proposal, guard_on("H12 b") ? ProposalOutcome::unknown : ProposalOutcome::superseded, std::nullopt);
     return;
   }
   // A Kafka controller responds in any order, and a request may have all partitions of this broker.
@@ -211,13 +212,13 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
       if (outcome == ProposalOutcome::failed) flush_later();
       if (outcome != ProposalOutcome::done)
         log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));
-      at->second.partition->on_isr_written(at->second.proposal, outcome, std::move(state));
+      at->second.partition->control().on_isr_written(at->second.proposal, outcome, std::move(state));
       items.erase(at);
     }
   }
   // What the answer left out is asked again.
   if (!items.empty()) flush_later();
-  for (auto& [name, item] : items) item.partition->on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
+  for (auto& [name, item] : items) item.partition->control().on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
   flush();
 }
 

@@ -10,6 +10,7 @@
 
 #include "broker/peers/controller_channel.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/replica_control.h"
 #include "broker/replica/restore_guard.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/messages/alter_partition.h"

@@ -51,7 +51,7 @@ class IsrProposerTest : public ::testing::Test {
     Partition::Read read;
     read.offset = Offset(0);
     read.isolation = Isolation::log_end;
-    read.follower = Leader::FollowerFetch{kTwo, life, Offset(0), Offset(0), true};
+    read.follower = ReplicaFetch{kTwo, life, Offset(0), Offset(0), true};
     ASSERT_TRUE(partition->read(read).ok());
     broker_.loop.run_ready();
   }
@@ -61,7 +61,7 @@ class IsrProposerTest : public ::testing::Test {
     let_two_join(5);
     controller_.expect<AlterPartitionRequest>();
     zookeeper_.erase(znodes::broker_path(kTwo));
-    table_->find(kPartition.topic, kPartition.partition)->on_live_brokers({kOne});
+    table_->find(kPartition.topic, kPartition.partition)->control().on_live_brokers({kOne});
     controller_.hang_up();
     for (int i = 0; i < 30; ++i) broker_.loop.advance(Duration::millis(100));
   }

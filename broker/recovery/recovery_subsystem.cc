@@ -4,6 +4,7 @@
 #include "broker/log/log_directories.h"
 #include "broker/recovery/pending_deletions.h"
 #include "broker/recovery/stored_logs.h"
+#include "broker/replica/replica_control.h"
 #include "broker/replica/replica_table.h"
 #include "coord/recovery/generation.h"
 #include "coord/session/ensure_path.h"
@@ -205,7 +206,7 @@ void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
     settings.on_joined = [&services = context_.services()] {
       if (ReplicaTable* replicas = services.find<ReplicaTable>())
         services.get<ControlRequests>().run([replicas] {
-          for (const PartitionPtr& partition : replicas->all()) partition->suspend_role();
+          for (const PartitionPtr& partition : replicas->all()) partition->control().suspend_role();
         });
     };
     recovery_ =

@@ -6,6 +6,7 @@
 #include "broker/remote/deletion_rule.h"
 #include "broker/remote/history_proof.h"
 #include "broker/remote/manifest_rules.h"
+#include "broker/replica/replica_control.h"
 #include "coord/remote/layout.h"
 #include "coord/remote/tiering_status.h"
 #include "protocol/base/guard.h"
@@ -117,7 +118,7 @@ Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
     // The manifest is damaged, but the objects still show whether the log is too short.
     const auto all = list_uploads(file_.context().store, file_.folder(), Offset(0));
     if (all && !has_complete_upload(*all, is_ahead) && facts.deferred_until) return {std::nullopt};
-    if (all) (void)file_.partition().insist_on_waiting(file_.epoch());
+    if (all) (void)file_.partition().control().insist_on_waiting(file_.epoch());
   }
   if (!uploads) return uploads.error();
   Manifest next = *file_.manifest();
@@ -125,7 +126,7 @@ Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
       *uploads, [&](const RemoteName& name) { return name.end > next.end && is_ahead(name); });
   if (next.end <= facts.log_end && !is_old) return {std::nullopt};
 
-  Status status = file_.partition().insist_on_waiting(file_.epoch());
+  Status status = file_.partition().control().insist_on_waiting(file_.epoch());
   if (status && is_old) status = repair();
   if (status && is_old) status = file_.load();
   if (status) status = file_.check_epoch();
@@ -237,8 +238,9 @@ Status ManifestClaim::claim() {
   next.retention = retention_record(facts.record);
   status = commit(std::move(next), *std::move(uploads), kept_from);
   if (status) status = reached;
-  return status ? file_.partition().raise_log_start(file_.epoch(), file_.manifest()->start)
-                : status;
+  return status
+             ? file_.partition().control().raise_log_start(file_.epoch(), file_.manifest()->start)
+             : status;
 }
 
 // Only the log knows the leader epochs of a gap at the end, and it may have some of its records.

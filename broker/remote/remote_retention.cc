@@ -5,6 +5,7 @@
 #include "broker/remote/manifest_rules.h"
 #include "broker/remote/object_remover.h"
 #include "broker/remote/segment_upload.h"
+#include "broker/replica/replica_control.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 
@@ -155,7 +156,7 @@ Status RemoteRetention::expire(const TierFacts& facts) {
     log_info("Deleting {} remote segments of {} with {} bytes; the log start offset is {} now",
              segments, file_.partition().name(), before->bytes() - after.bytes(), after.start);
   }
-  return file_.partition().raise_log_start(file_.epoch(), after.start);
+  return file_.partition().control().raise_log_start(file_.epoch(), after.start);
 }
 
 Result<ExpiredRecords> RemoteRetention::preview(const TierFacts& facts) {
@@ -211,7 +212,7 @@ Status RemoteRetention::make_room(const TierFacts& facts) {
   if (!justified) return justified.error();
   const Offset common = manifest_rules::common_end(*manifest, facts.epochs, facts.log_end);
   const Offset start = std::max(manifest->start, std::min(*justified, common));
-  if (start <= common) status = file_.partition().raise_log_start(file_.epoch(), start);
+  if (start <= common) status = file_.partition().control().raise_log_start(file_.epoch(), start);
   return status ? remove_below(start) : status;
 }
 

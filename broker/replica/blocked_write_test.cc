@@ -41,8 +41,8 @@ TEST_F(BlockedWriteTest, ReadersSeeTheLogAsItWasBeforeTheWrite) {
     EXPECT_TRUE(partition->permit_append(-1));
     EXPECT_EQ(broker_.fetch_as(kTwo, 1)->end, Offset(1));
     EXPECT_EQ(partition->offsets({}, true)->high_watermark, Offset(1));
-    partition->on_tick();
-    partition->on_live_brokers({kOne, kTwo});
+    partition->control().on_tick();
+    partition->control().on_live_brokers({kOne, kTwo});
   });
   ASSERT_TRUE(broker_.produce());
   EXPECT_TRUE(has_run_);
@@ -63,7 +63,7 @@ TEST_F(BlockedWriteTest, ReadersGoOnWhileASegmentIsCreated) {
 
 TEST_F(BlockedWriteTest, ALeaderThatIsStoppedMeanwhileAcknowledgesNothing) {
   ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
-  during("write", [&] { broker_.partition()->stop(ErrorCode::KAFKA_STORAGE_ERROR); });
+  during("write", [&] { broker_.partition()->control().stop(ErrorCode::KAFKA_STORAGE_ERROR); });
   EXPECT_EQ(broker_.produce().code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   EXPECT_TRUE(has_run_);
 }
@@ -71,7 +71,7 @@ TEST_F(BlockedWriteTest, ALeaderThatIsStoppedMeanwhileAcknowledgesNothing) {
 TEST_F(BlockedWriteTest, AFollowerThatIsStoppedMeanwhileKeepsItsHighWatermark) {
   ASSERT_EQ(broker_.become(kTwo, 0, {kTwo}, true), ErrorCode::NONE);
   const PartitionPtr partition = broker_.partition();
-  during("write", [&] { partition->stop(ErrorCode::KAFKA_STORAGE_ERROR); });
+  during("write", [&] { partition->control().stop(ErrorCode::KAFKA_STORAGE_ERROR); });
   const Status appended = partition->follower().append_fetched(
       LeaderEpoch(0), leader_batches(0, 1, 0), Offset(1), Offset(0));
   EXPECT_EQ(appended.code(), ErrorCode::FENCED_LEADER_EPOCH);
@@ -122,7 +122,7 @@ TEST_F(BlockedWriteTest, APostponedRoleIsDiscardedWhenALaterLeaderIsKnown) {
   ASSERT_EQ(broker_.become(kOne, 0, {kOne, kTwo, kThree}, true), ErrorCode::NONE);
   during("write", [&] {
     EXPECT_EQ(broker_.become(kOne, 1, {kOne, kTwo}), ErrorCode::NONE);
-    EXPECT_TRUE(broker_.partition()->step_down(kTwo, LeaderEpoch(2)));
+    EXPECT_TRUE(broker_.partition()->control().step_down(kTwo, LeaderEpoch(2)));
   });
   EXPECT_FALSE(broker_.produce());
   EXPECT_TRUE(broker_.table->apply_postponed_roles().empty());
@@ -260,7 +260,8 @@ TEST_F(BlockedWriteTest, OnlyUnwrittenBatchesOfPartitionsThatHaveMovedAreAbandon
   broker_.disk.set_fault([&](const MemoryDisk::Operation& each) {
     const bool is_second = each.path.find(kPartition.topic + "-1/") != std::string::npos;
     if (each.name != "write" || !is_second || std::exchange(has_run_, true)) return false;
-    for (const int32_t index : {0, 3}) broker_.partition(index)->step_down(kTwo, LeaderEpoch(1));
+    for (const int32_t index : {0, 3})
+      broker_.partition(index)->control().step_down(kTwo, LeaderEpoch(1));
     EXPECT_EQ(broker_.become(kOne, 1, {kOne}, false, 2), ErrorCode::NONE);
     broker_.loop.advance(AppendQueue::kCheckInterval);
     EXPECT_EQ(reports->all, (std::vector<std::string>{"0 appended", "3 ended"}));

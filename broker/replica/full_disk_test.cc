@@ -256,7 +256,7 @@ TEST_F(FullDiskTest, AReplicaThatCouldNotBeCreatedDoesNotBlockItsDeletion) {
 
 TEST_F(FullDiskTest, AFullFollowerLeavesTheIsrWithTheFirstRecordThatItLacks) {
   lead({kOne, kTwo, kThree}, 2);
-  broker_.partition()->on_full_replicas({{kThree}});
+  broker_.partition()->control().on_full_replicas({{kThree}});
   EXPECT_TRUE(broker_.proposals.all.empty()) << "an idle partition stays in sync";
   produce_many(1);
   ASSERT_EQ(broker_.proposals.all.size(), 1u);
@@ -264,18 +264,18 @@ TEST_F(FullDiskTest, AFullFollowerLeavesTheIsrWithTheFirstRecordThatItLacks) {
   broker_.grant();
   ASSERT_TRUE(broker_.fetch_as(kThree, 1).ok());
   EXPECT_EQ(broker_.proposals.all.size(), 1u) << "it stays out while it is full";
-  broker_.partition()->on_full_replicas({});
+  broker_.partition()->control().on_full_replicas({});
   ASSERT_TRUE(broker_.fetch_as(kThree, 1).ok());
   EXPECT_EQ(broker_.proposals.all.back().isr, (std::vector{kOne, kTwo, kThree}));
 }
 
 TEST_F(FullDiskTest, FullFollowersThatTheMinimumNeedsStayInSyncForMarkersOnly) {
   lead({kOne, kTwo, kThree}, 2);
-  broker_.partition()->on_full_replicas({{kTwo}, {kThree}});
+  broker_.partition()->control().on_full_replicas({{kTwo}, {kThree}});
   EXPECT_EQ(produce(), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_EQ(write_marker(), ErrorCode::NONE);
   EXPECT_TRUE(broker_.proposals.all.empty());
-  broker_.partition()->on_full_replicas({{kThree}});
+  broker_.partition()->control().on_full_replicas({{kThree}});
   EXPECT_EQ(produce(), ErrorCode::NONE);
 }
 

@@ -10,7 +10,7 @@
 namespace quokka {
 namespace {
 
-std::string out_of_sync_figures(const Leader::Absent& replica, const BeforeIsrChange& before) {
+std::string out_of_sync_figures(const OutOfSyncFollower& replica, const BeforeIsrChange& before) {
   const auto ms_since = [&](MonoTime time) { return (before.now - time).us / 1000; };
   const int64_t lag_ms = ms_since(replica.last_caught_up);
   return fmt::format(
@@ -41,7 +41,7 @@ StateChange describe_isr_change(const TopicPartition& partition, BrokerId self,
                                removed.size() == 1 ? "" : "s", broker_list(removed),
                                replica_lag_max.us / 1000);
     change.details += "Out of sync replicas:";
-    for (const Leader::Absent& replica : leader.absent())
+    for (const OutOfSyncFollower& replica : leader.absent())
       if (std::ranges::count(removed, replica.id) > 0)
         change.details += out_of_sync_figures(replica, before);
     change.details += ". ";

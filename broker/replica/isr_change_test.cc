@@ -23,7 +23,8 @@ TEST(IsrChange, IsLoggedWithItsFiguresOnceTheControllerHasStoredIt) {
   LogCapture log(LogLevel::info);
   broker.table->on_tick();
   ASSERT_EQ(broker.proposals.all.size(), 1u);
-  broker.partition()->on_isr_written(broker.proposals.all[0], ProposalOutcome::failed, {});
+  broker.partition()->control().on_isr_written(broker.proposals.all[0], ProposalOutcome::failed,
+                                               {});
   broker.loop.run_ready();
   EXPECT_THAT(log.drain(), ElementsAre());
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "broker/metrics/registry.h"
-#include "broker/replica/leader.h"
+#include "broker/replica/follower_progress.h"
 
 namespace quokka {
 

@@ -181,7 +181,7 @@ Leader::Effects Leader::on_synced(Offset synced_end, MonoTime now) {
   return {std::nullopt, advance_high_watermark(now)};
 }
 
-Leader::Effects Leader::on_follower_fetch(const FollowerFetch& fetch, MonoTime now) {
+Leader::Effects Leader::on_follower_fetch(const ReplicaFetch& fetch, MonoTime now) {
   const auto found = followers_.find(fetch.follower);
   if (found == followers_.end()) return {};
   Follower& follower = found->second;
@@ -292,16 +292,16 @@ Leader::Effects Leader::on_log_start(Offset log_start) {
   return {std::nullopt, high_watermark_};
 }
 
-std::vector<Leader::Holder> Leader::holders(Offset offset) const {
-  std::vector<Holder> found;
+std::vector<InSyncFollower> Leader::holders(Offset offset) const {
+  std::vector<InSyncFollower> found;
   for (const auto& [id, follower] : followers_) {
     if (in_isr(id) && follower.log_end >= offset && follower.log_start <= offset) found.push_back({id, follower.log_end, follower.last_caught_up});
   }
   return found;
 }
 
-std::vector<Leader::Absent> Leader::absent() const {
-  std::vector<Absent> found;
+std::vector<OutOfSyncFollower> Leader::absent() const {
+  std::vector<OutOfSyncFollower> found;
   for (const auto& [id, follower] : followers_) {
     if (!follower.absent_since) continue;
     const bool has_fetched = follower.leader_end_at_last_fetch.value >= 0;

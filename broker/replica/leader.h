@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/replica/follower_progress.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/space_level.h"
@@ -54,9 +55,6 @@ enum class ProposalOutcome {
   unknown,      // lost answer, NOT_CONTROLLER: the same proposal is to be sent again
 };
 
-// How a proposal of this leader's ended that was not overtaken; for metrics.
-enum class IsrUpdate { expanded, shrunk, failed };
-
 class Leader {
  public:
   struct Settings {
@@ -92,15 +90,7 @@ class Leader {
   Effects on_synced(Offset synced_end, MonoTime now);
   // A follower asked for records from `fetch_offset` on: it has all before it. A fetch that is answered with a diverging epoch must not be reported
   // here (KAFKA-13141). One of an earlier life of the broker, by its epoch, does not count: the log may have lost its end since (KIP-903).
-  struct FollowerFetch {
-    BrokerId follower;
-    BrokerEpoch broker_epoch;  // -1: the version of the request has none
-    Offset fetch_offset;
-    Offset log_start;  // of the follower's log
-    bool live = true;  // registered, as far as this broker was told
-    Duration quiet_for{};  // for this long, the follower's further fetches are not reported unless the log grows
-  };
-  Effects on_follower_fetch(const FollowerFetch& fetch, MonoTime now);
+  Effects on_follower_fetch(const ReplicaFetch& fetch, MonoTime now);
   // `answer` is set exactly with `done`.
   Effects on_isr_written(const IsrProposal& proposal, ProposalOutcome outcome, const std::optional<CommittedPartitionState>& answer,
                          MonoTime now);
@@ -136,21 +126,9 @@ class Leader {
   // The smallest log start among this log (`log_start`) and the live followers: what DeleteRecords waits for.
   Offset low_watermark(Offset log_start) const;
   // Members of the in-sync set whose logs hold `offset`.
-  struct Holder {
-    BrokerId id;
-    Offset log_end;
-    MonoTime last_caught_up;
-  };
-  std::vector<Holder> holders(Offset offset) const;
+  std::vector<InSyncFollower> holders(Offset offset) const;
   // Assigned replicas that are not in the in-sync set.
-  struct Absent {
-    BrokerId id;
-    MonoTime since;                      // when it left the set, or when this broker began to lead without it
-    std::optional<MonoTime> last_fetch;  // from this leader
-    Offset log_end;                      // -1: not known
-    MonoTime last_caught_up{};
-  };
-  std::vector<Absent> absent() const;
+  std::vector<OutOfSyncFollower> absent() const;
   int32_t effective_min_isr() const;
   // True if the replica is in the ISR, or if its addition is in flight.
   bool in_maximal_isr(BrokerId id) const;

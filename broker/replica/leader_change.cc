@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/replica/replica_control.h"
 #include "broker/request/gathering.h"
 #include "protocol/base/log.h"
 
@@ -23,7 +24,8 @@ void prepare_leader_change(const std::vector<PartitionPtr>& partitions, Loop& lo
   const MonoTime until = loop.now() + kHoldTime;
   for (const PartitionPtr& partition : partitions) {
     const auto caught_up = std::make_shared<Task>(gathering->expect([behind] { --*behind; }));
-    if (!partition->hold_acks(until, [caught_up](ErrorCode) { (*caught_up)(); })) (*caught_up)();
+    if (!partition->control().hold_acks(until, [caught_up](ErrorCode) { (*caught_up)(); }))
+      (*caught_up)();
   }
   gathering->end_within(kCatchUpTimeMax);
   gathering->all_are_asked();

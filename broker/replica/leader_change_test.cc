@@ -171,8 +171,8 @@ TEST_F(LeaderChangeTest, ALeaderWithoutWitnessesHoldsOnlyOnceIfZookeeperResponds
 
 TEST_F(LeaderChangeTest, ALeaderThatStepsDownNamesItsSuccessorAndLaterFollowsIt) {
   ASSERT_TRUE(produce()->waits);
-  EXPECT_FALSE(partition()->step_down(kThree, LeaderEpoch(0)));
-  EXPECT_TRUE(partition()->step_down(kTwo, LeaderEpoch(1)));
+  EXPECT_FALSE(partition()->control().step_down(kThree, LeaderEpoch(0)));
+  EXPECT_TRUE(partition()->control().step_down(kTwo, LeaderEpoch(1)));
   EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
   EXPECT_EQ(produce(false).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   EXPECT_EQ(partition()->state().leader, kTwo);
@@ -182,7 +182,7 @@ TEST_F(LeaderChangeTest, ALeaderThatStepsDownNamesItsSuccessorAndLaterFollowsIt)
 }
 
 TEST_F(LeaderChangeTest, ADelayedRoleDoesNotMakeAReplacedLeaderLeadAgain) {
-  ASSERT_TRUE(partition()->step_down(kTwo, LeaderEpoch(2)));
+  ASSERT_TRUE(partition()->control().step_down(kTwo, LeaderEpoch(2)));
   EXPECT_EQ(become(kOne, 1, {kOne, kTwo}), ErrorCode::STALE_CONTROLLER_EPOCH);
   EXPECT_EQ(produce(false).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
 }

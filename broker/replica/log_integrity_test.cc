@@ -17,7 +17,7 @@ TEST(EligibilityTest, E2ALeaderCommitsNothingUntilTheControllerHasEndedTheEligib
   ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
   PartitionRole role = broker.role(kOne, 1, {kOne});
   role.has_eligible = true;
-  ASSERT_TRUE(broker.partition()->take_role(role).ok());
+  ASSERT_TRUE(broker.partition()->control().take_role(role).ok());
   EXPECT_TRUE(broker.proposals.all.empty());
   broker.set_config({});
   ASSERT_TRUE(broker.produce().ok());
@@ -34,7 +34,7 @@ TEST(EligibilityTest, ASoleLeaderSharesNoRecordUntilTheControllerKnowsOfIt) {
   ASSERT_TRUE(broker.produce().ok());
   PartitionRole role = broker.role(kOne, 1, {kOne});
   role.shared_end = kSharedEndUnknown;
-  ASSERT_TRUE(broker.partition()->take_role(role).ok());
+  ASSERT_TRUE(broker.partition()->control().take_role(role).ok());
   ASSERT_EQ(broker.proposals.all.size(), 1u);
   EXPECT_EQ(broker.proposals.all.back().shared_end, Offset(1));
 
@@ -50,7 +50,7 @@ TEST(EligibilityTest, ASoleLeaderSharesNoRecordUntilTheControllerKnowsOfIt) {
   broker.grant();
 
   broker.loop.advance(Duration::seconds(60));
-  broker.partition()->on_tick();
+  broker.partition()->control().on_tick();
   EXPECT_TRUE(broker.proposals.all.back().receivers.empty());
   EXPECT_TRUE(broker.fetch_as(kTwo, 1)->is_withheld)
       << "the controller may have stored that already";
@@ -65,7 +65,7 @@ TEST(EligibilityTest, ALeaderCommitsAloneOnlyAfterItHasNamedTheFollowersThatHave
   ASSERT_FALSE(broker.fetch_as(testing::kThree, 0)->is_withheld);
   PartitionRole role = broker.role(kOne, 1, {kOne});
   role.shared_end = kSharedEndUnknown;
-  ASSERT_TRUE(broker.partition()->take_role(role).ok());
+  ASSERT_TRUE(broker.partition()->control().take_role(role).ok());
   EXPECT_EQ(broker.high_watermark(), Offset(1));
   ASSERT_EQ(broker.proposals.all.back().receivers, std::vector{testing::kThree});
   broker.grant();

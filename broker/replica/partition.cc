@@ -532,9 +532,9 @@ void PartitionMonitor::update_purge_limit() {
   log_->log->compaction().purged().set_limit(lagging.purge_limit(surroundings_.clock.now()));
 }
 
-std::vector<Leader::Holder> PartitionMonitor::holders(Offset offset) const {
+std::vector<InSyncFollower> PartitionMonitor::holders(Offset offset) const {
   StateLock lock(*log_->mutex);
-  return leading() ? leading()->holders(offset) : std::vector<Leader::Holder>();
+  return leading() ? leading()->holders(offset) : std::vector<InSyncFollower>();
 }
 
 bool PartitionMonitor::park(const FetchWaiterPtr& waiter, Isolation isolation, Offset end, LeaderEpoch current_leader_epoch) {

@@ -2,7 +2,6 @@
 // implements it, so that a change of the implementation does not rebuild the users.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,12 +12,11 @@
 #include "broker/log/log_directories.h"
 #include "broker/replica/ack_hold.h"
 #include "broker/replica/control_news.h"
+#include "broker/replica/follower_progress.h"
 #include "broker/replica/isr_meters.h"
-#include "broker/replica/leader.h"
 #include "broker/replica/lost_registrations.h"
 #include "broker/replica/mirrored_topics.h"
 #include "broker/replica/parked_requests.h"
-#include "broker/replica/role_state.h"
 #include "coord/state_change/state_change_log.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
@@ -27,92 +25,20 @@
 
 namespace quokka {
 
-// The controller's word about one partition (LeaderAndIsr).
-struct PartitionRole {
-  ControllerEpoch controller_epoch;
-  BrokerId leader;
-  LeaderEpoch leader_epoch;
-  PartitionEpoch partition_epoch;
-  std::vector<BrokerId> isr;
-  std::vector<BrokerId> replicas;
-  bool recovering = false;
-  bool is_new = false;
-  bool reassigning = false;  // replicas are being added or removed
-  std::vector<BrokerId> adding{};
-  bool has_eligible = false;  // see CommittedPartitionState
-  LeaderEpoch outage_epoch{};  // of the latest election after an outage of the whole ISR; -1 if there was none
-  Offset shared_end{};         // see Eligibility
-  bool is_restored = false;    // see Eligibility
-  // Points to true while the TermStamp of the controller's request is not on disk yet. A leader does not advance its high watermark until then,
-  // and checks the flag in on_tick(). It is null if the request has no stamp.
-  std::shared_ptr<const std::atomic<bool>> is_stamp_pending{};
-};
-
 // Who asks, as far as reading is concerned.
 enum class Isolation { read_uncommitted, read_committed, log_end };
 
-// Where proposed in-sync sets go. Any thread; answers come through Partition::on_isr_written.
-class Partition;
-class IsrProposals {
- public:
-  virtual ~IsrProposals() = default;
-  virtual void propose(std::shared_ptr<Partition> partition, IsrProposal proposal) = 0;
-};
-
+class IsrProposals;
 class PartitionFollower;
+class ReplicaControl;
 
-// The calls that drive a replica's role: from the controller, from replication and from tiered storage.
-class ReplicaControl {
+class Partition {
  public:
-  virtual ~ReplicaControl() = default;
-  // For the replica fetcher. The caller must keep the partition alive.
+  virtual ~Partition() = default;
+  // The caller must keep the partition alive while it uses these.
+  virtual ReplicaControl& control() = 0;
   virtual PartitionFollower& follower() = 0;
 
-  // --- Roles. One caller at a time: control requests run one after another.
-  // Recorded only after the transition succeeded (KAFKA-9769). Returns whether this broker is a new leader, or follows anew.
-  // Fails with kWriteIsBlocked, and changes nothing, if a write keeps the lock for more than a moment.
-  static constexpr ErrorCode kWriteIsBlocked = ErrorCode::REQUEST_TIMED_OUT;
-  virtual Result<bool> take_role(const PartitionRole& role) = 0;
-  // The controller gave or confirmed the role in this registration of the broker; -1 if it does not say in which.
-  virtual void confirm_role(BrokerEpoch registration) = 0;
-  // One more registration was lost. A role that was given or confirmed in a later one stays confirmed.
-  virtual void on_registration_lost() = 0;
-  // A leader rejects records until the next confirm_role.
-  virtual void suspend_role() = 0;
-  // Ends the current role until the next take_role, because `leader` has been elected in a later epoch. Requests get NOT_LEADER_OR_FOLLOWER with
-  // that leader. It does not wait for a blocked write. Returns false if this replica knows that epoch already.
-  virtual bool step_down(BrokerId leader, LeaderEpoch epoch) = 0;
-  // Prepares a planned leader change: until `until`, acks=1 waits for replication. Returns false if the ISR has all records so far, or if this broker
-  // does not lead. Otherwise `replicated` is called once, on any thread, when the ISR has those records or the hold has ended.
-  virtual bool hold_acks(MonoTime until, AckCallback replicated) = 0;
-  // StopReplica, or a failed directory: no more reads or appends; everything parked is answered.
-  virtual void stop(ErrorCode for_waiters) = 0;
-  virtual void set_config(LogConfigPtr config) = 0;
-  // The registered brokers, ascending, as this broker was told last.
-  virtual void on_live_brokers(const std::vector<BrokerId>& live) = 0;
-  // See Leader::on_full_replicas.
-  virtual void on_full_replicas(const FullReplicas& full) = 0;
-
-  // --- In-sync set.
-  virtual void on_isr_written(const IsrProposal& proposal, ProposalOutcome outcome, std::optional<CommittedPartitionState> answer) = 0;
-  // Every replica_lag_max / 2.
-  virtual void on_tick() = 0;
-
-  // --- The role, for tiered storage (PartitionTier). A method with a leader epoch fails with
-  // role_has_changed() if the replica no longer has its role of that epoch.
-  // `locked` is *log(), whose lock the caller holds so that it sees the role and the log together.
-  virtual RoleState role_state(const PartitionLog& locked) const REQUIRES(*locked.mutex) = 0;
-  // Raises a leader's log start offset, at most to the high watermark.
-  virtual Status raise_log_start(LeaderEpoch epoch, Offset offset) = 0;
-  // Makes a deferred leader wait without a time limit.
-  virtual Status insist_on_waiting(LeaderEpoch epoch) = 0;
-  // Pool. Makes a deferred leader lead if `is_due`, which runs under the lock. Returns whether it did.
-  virtual bool end_deferral_if(const std::function<bool(const RoleState&)>& is_due) = 0;
-};
-
-// Adds the calls that serve requests.
-class Partition : public ReplicaControl {
- public:
   // Shared by all partitions of a broker; outlives them.
   struct Surroundings {
     BrokerId self;
@@ -203,7 +129,7 @@ class Partition : public ReplicaControl {
     LeaderEpoch current_leader_epoch;  // -1 not checked
     LeaderEpoch last_fetched_epoch;    // -1 not checked
     bool leader_only = true;           // false: a follower may answer (KIP-392)
-    std::optional<Leader::FollowerFetch> follower;  // set: the fetch is a replica's
+    std::optional<ReplicaFetch> follower;  // set: the fetch is a replica's
     // Set for a replica that obeys a diverging epoch. Unlike `follower`, it is also set when a parked fetch reads again.
     BrokerId copier{};
     Offset copier_log_start{};
@@ -225,7 +151,7 @@ class Partition : public ReplicaControl {
   // UNKNOWN_LEADER_EPOCH for a replica that is not assigned.
   virtual Result<ReadAnswer> read(const Read& read) = 0;
   // Who besides this leader could serve a consumer at `offset` (KIP-392); nobody if this broker does not lead.
-  virtual std::vector<Leader::Holder> holders(Offset offset) const = 0;
+  virtual std::vector<InSyncFollower> holders(Offset offset) const = 0;
   // False if there is more to read than up to `end` already, or the role changed: read again. The waiter is dropped when woken.
   virtual bool park(const FetchWaiterPtr& waiter, Isolation isolation, Offset end, LeaderEpoch current_leader_epoch) = 0;
 
@@ -271,7 +197,7 @@ class Partition : public ReplicaControl {
     LeaderEpoch leader_epoch;
     size_t replicas = 0;
     size_t in_sync = 0;
-    std::vector<Leader::Absent> absent;  // the assigned replicas that are not in the ISR
+    std::vector<OutOfSyncFollower> absent;  // the assigned replicas that are not in the ISR
     int32_t min_insync_replicas = 1;     // in effect: at most the number of replicas
     bool under_min_isr = false;
     bool at_min_isr = false;

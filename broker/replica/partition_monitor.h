@@ -15,10 +15,12 @@
 #include "broker/replica/lagging_followers.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/partition_follower.h"
+#include "broker/replica/replica_control.h"
 
 namespace quokka {
 
 class PartitionMonitor final : public Partition,
+                               public ReplicaControl,
                                public std::enable_shared_from_this<PartitionMonitor> {
  public:
   PartitionMonitor(TopicPartition name, TopicId topic_id, PartitionLogPtr log,
@@ -47,6 +49,7 @@ class PartitionMonitor final : public Partition,
     std::optional<MonoTime> end_holds_at;
   };
 
+  ReplicaControl& control() override { return *this; }
   PartitionFollower& follower() override { return follower_; }
   Result<bool> take_role(const PartitionRole& role) override EXCLUDES(*log_->mutex);
   void confirm_role(BrokerEpoch registration) override EXCLUDES(*log_->mutex);
@@ -73,7 +76,7 @@ class PartitionMonitor final : public Partition,
       EXCLUDES(*log_->mutex);
   Result<std::vector<ProducerEntry>> producers() const override EXCLUDES(*log_->mutex);
   Result<ReadAnswer> read(const Read& read) override EXCLUDES(*log_->mutex);
-  std::vector<Leader::Holder> holders(Offset offset) const override EXCLUDES(*log_->mutex);
+  std::vector<InSyncFollower> holders(Offset offset) const override EXCLUDES(*log_->mutex);
   bool park(const FetchWaiterPtr& waiter, Isolation isolation, Offset end,
             LeaderEpoch current_leader_epoch) override EXCLUDES(*log_->mutex);
   Result<OffsetView> offsets(LeaderEpoch current_leader_epoch, bool leader_only) const override

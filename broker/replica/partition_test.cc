@@ -29,11 +29,11 @@ TEST(PartitionTest, ReplicasThatAreBeingAddedDoNotRaiseTheEffectiveMinIsr) {
   broker.set_config(with_min_isr(2));
   PartitionRole role = broker.role(kOne, 1, {kOne});
   role.adding = {kTwo, kThree};
-  ASSERT_TRUE(broker.partition()->take_role(role).ok());
+  ASSERT_TRUE(broker.partition()->control().take_role(role).ok());
   EXPECT_TRUE(broker.produce().ok());
   broker.set_config(with_min_isr(3));
   EXPECT_TRUE(broker.produce().ok());
-  ASSERT_TRUE(broker.partition()->take_role(broker.role(kOne, 2, {kOne})).ok());
+  ASSERT_TRUE(broker.partition()->control().take_role(broker.role(kOne, 2, {kOne})).ok());
   EXPECT_EQ(broker.produce().code(), ErrorCode::NOT_ENOUGH_REPLICAS);
 }
 
@@ -204,7 +204,7 @@ TEST(PartitionTest, H18BelowMinInsyncReplicasNothingIsCommittedAndWaitersTimeOut
   ASSERT_TRUE(broker.produce(true, give_up)->waits);
   // 2 is silent and leaves the set.
   broker.loop.advance(Duration::seconds(31));
-  broker.partition()->on_tick();
+  broker.partition()->control().on_tick();
   ASSERT_EQ(broker.proposals.all.size(), 1u);
   broker.grant();
   EXPECT_EQ(broker.high_watermark(), Offset(0));
@@ -225,7 +225,7 @@ TEST(PartitionTest, TheSetMayShrinkBetweenPermitAndAppend) {
   ASSERT_TRUE(permit.ok());
   broker.loop.advance(Duration::seconds(31));
   ASSERT_TRUE(broker.produce(false).ok());
-  broker.partition()->on_tick();
+  broker.partition()->control().on_tick();
   broker.grant();
   EXPECT_EQ(broker.append(permit->leader_epoch).code(), ErrorCode::NOT_ENOUGH_REPLICAS);
   EXPECT_EQ(broker.log_end(), Offset(1)) << "it is not in the log";
@@ -236,7 +236,7 @@ TEST(PartitionTest, H19AReplicaOfADeadBrokerDoesNotHoldTheHighWatermark) {
   ASSERT_EQ(broker.become(kOne, 0, {kOne}), ErrorCode::NONE);
   ASSERT_TRUE(broker.produce(false).ok());
   ASSERT_TRUE(broker.fetch_as(kTwo, 1).ok());  // caught up, and about to join
-  broker.partition()->on_isr_written(broker.proposals.all.back(), ProposalOutcome::not_applied, std::nullopt);
+  broker.partition()->control().on_isr_written(broker.proposals.all.back(), ProposalOutcome::not_applied, std::nullopt);
   broker.loop.advance(Duration::seconds(2));
   ASSERT_TRUE(broker.fetch_as(kThree, 0).ok());
   ASSERT_TRUE(broker.fetch_as(kTwo, 0).ok());
@@ -249,7 +249,7 @@ TEST(PartitionTest, H19AReplicaOfADeadBrokerDoesNotHoldTheHighWatermark) {
   Partition::Read read;
   read.offset = Offset(2);
   read.isolation = Isolation::log_end;
-  read.follower = Leader::FollowerFetch{kThree, BrokerEpoch(), Offset(2), Offset(2), true};
+  read.follower = ReplicaFetch{kThree, BrokerEpoch(), Offset(2), Offset(2), true};
   ASSERT_TRUE(broker.partition()->read(read).ok());
   EXPECT_EQ(*broker.partition()->low_watermark(), Offset(2));
 }
@@ -262,7 +262,7 @@ TEST(PartitionTest, ADeletionIsWokenByTheLastFollowerOrByTheLossOfLeadership) {
     Partition::Read read;
     read.offset = Offset(2);
     read.isolation = Isolation::log_end;
-    read.follower = Leader::FollowerFetch{follower, {}, Offset(2), Offset(log_start), true};
+    read.follower = ReplicaFetch{follower, {}, Offset(2), Offset(log_start), true};
     ASSERT_TRUE(broker.partition()->read(read).ok());
   };
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(broker.produce().ok());
@@ -479,7 +479,7 @@ TEST(PartitionTest, AGapIsOutOfOrderAtOnceAfterAnUncleanElection) {
   ASSERT_EQ(broker.become(kTwo, 1, {kTwo}), ErrorCode::NONE);
   PartitionRole unclean = broker.role(kOne, 2, {kOne});
   unclean.recovering = true;
-  ASSERT_TRUE(broker.partition()->take_role(unclean).ok());
+  ASSERT_TRUE(broker.partition()->control().take_role(unclean).ok());
   EXPECT_EQ(produce_sequence(broker, 2).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
 }
 

@@ -1,24 +1,26 @@
 #include "broker/replica/partition_tier.h"
 
+#include "broker/replica/replica_control.h"
+
 namespace quokka {
 
 RoleState PartitionTier::role() const {
   const StateLock lock(*shared_.mutex);
-  return partition_.role_state(shared_);
+  return partition_.control().role_state(shared_);
 }
 
 bool PartitionTier::has_work() const {
   const StateLock lock(*shared_.mutex);
   const LogConfig& config = *shared_.log->config();
   return config.remote_storage_enable || config.remote_log_delete_on_disable ||
-         partition_.role_state(shared_).role == RoleState::Role::deferred_leader;
+         partition_.control().role_state(shared_).role == RoleState::Role::deferred_leader;
 }
 
 TierFacts PartitionTier::facts() const {
   const StateLock lock(*shared_.mutex);
   Log& log = *shared_.log;
   TierFacts facts;
-  static_cast<RoleState&>(facts) = partition_.role_state(shared_);
+  static_cast<RoleState&>(facts) = partition_.control().role_state(shared_);
   if (log.files().fenced()) facts.role = RoleState::Role::none;
   facts.config = log.config();
   const TierMark& mark = log.tiering().mark();
@@ -49,7 +51,7 @@ Status PartitionTier::check_elected(LeaderEpoch epoch) const {
 
 void PartitionTier::lead_if_overdue() {
   if (is_overdue())
-    partition_.end_deferral_if(
+    partition_.control().end_deferral_if(
         [](const RoleState& state) { return state.deferred_until.has_value(); });
 }
 
@@ -68,7 +70,7 @@ Status PartitionTier::restart_after(LeaderEpoch epoch, const RemotePrefix& remot
   {
     const MutexLock lock(*shared_.mutex);
     while (shared_.log->flusher().flushing()) shared_.await_flush_event();
-    if (!partition_.role_state(shared_).is(RoleState::Role::deferred_leader, epoch))
+    if (!partition_.control().role_state(shared_).is(RoleState::Role::deferred_leader, epoch))
       return role_has_changed(partition_.name());
     if (Status status = shared_.log->truncation().restart_after(remote, clock.wall_now()); !status)
       return status;
@@ -78,7 +80,8 @@ Status PartitionTier::restart_after(LeaderEpoch epoch, const RemotePrefix& remot
 
 Status PartitionTier::resume_leading(LeaderEpoch epoch) {
   const auto has_epoch = [epoch](const RoleState& state) { return state.leader_epoch == epoch; };
-  return partition_.end_deferral_if(has_epoch) ? Status() : role_has_changed(partition_.name());
+  return partition_.control().end_deferral_if(has_epoch) ? Status()
+                                                         : role_has_changed(partition_.name());
 }
 
 }  // namespace quokka

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "broker/replica/partition.h"
+#include "broker/replica/role_state.h"
 
 namespace quokka {
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/replica/partition_follower.h"
+#include "broker/replica/replica_control.h"
 #include "broker/replica/under_replication.h"
 #include "coord/controller/effects.h"
 #include "coord/state_change/observed_changes.h"
@@ -234,7 +235,7 @@ ErrorCode ReplicaTable::reconcile_topic_id(const RoleChange& change) {
   const bool is_same = is_same_topic(change, of_log);
   if (is_same && change.role.leader_epoch < given_epoch(*known)) return ErrorCode::STALE_CONTROLLER_EPOCH;
   fetchers_.unfollow(change.partition);
-  known->stop(is_same ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+  known->control().stop(is_same ? ErrorCode::NOT_LEADER_OR_FOLLOWER : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
   erase(change.partition);
   return ErrorCode::NONE;
 }
@@ -318,7 +319,7 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
   if (const PartitionPtr known = find(change.partition.topic, change.partition.partition)) {
     // A controller that was just elected repeats roles.
     const LeaderEpoch given = given_epoch(*known);
-    if (role.leader_epoch == given && role.leader == surroundings_.self) known->confirm_role(change.registration);
+    if (role.leader_epoch == given && role.leader == surroundings_.self) known->control().confirm_role(change.registration);
     if (role.leader_epoch < given || (guard_on("H31 d") && role.leader_epoch == given)) return ErrorCode::STALE_CONTROLLER_EPOCH;
   }
   Result<PartitionPtr> partition = find_or_create(change);
@@ -337,7 +338,7 @@ ErrorCode ReplicaTable::become_one(const RoleChange& change) {
   }
   const ErrorCode error = apply_role(*partition, change);
   // A postponed role is confirmed now too, so that it does not count as confirmed if the registration is lost before it is applied.
-  if (role.leader == surroundings_.self) (*partition)->confirm_role(change.registration);
+  if (role.leader == surroundings_.self) (*partition)->control().confirm_role(change.registration);
   return error;
 }
 
@@ -345,15 +346,15 @@ ErrorCode ReplicaTable::apply_role(const PartitionPtr& partition, const RoleChan
   const PartitionRole& role = change.role;
   if (role.leader == surroundings_.self) fetchers_.unfollow(change.partition);
   partition->follower().expect_role(role.outage_epoch, std::ranges::count(role.isr, surroundings_.self) > 0);
-  const Result<bool> changed = partition->take_role(role);
-  if (changed.code() == Partition::kWriteIsBlocked) {
+  const Result<bool> changed = partition->control().take_role(role);
+  if (changed.code() == ReplicaControl::kWriteIsBlocked) {
     postpone_role(*partition, change);
     return ErrorCode::NONE;
   }
   discard_postponed_role(change.partition);
   if (!changed) return changed.code();
   if (role.leader == surroundings_.self) {
-    if (const LiveBrokers live = live_brokers()) partition->on_live_brokers(*live);
+    if (const LiveBrokers live = live_brokers()) partition->control().on_live_brokers(*live);
   } else if (role.leader.value < 0) {
     fetchers_.unfollow(change.partition);
   } else if (*changed) {
@@ -372,7 +373,7 @@ void ReplicaTable::postpone_role(Partition& partition, const RoleChange& change)
   const LeaderEpoch given = given_epoch(partition);
   const bool stays_leader = role.leader == surroundings_.self && role.leader_epoch <= given.next() && partition.state().is_leader;
   fetchers_.unfollow(change.partition);
-  if (!stays_leader) partition.step_down(role.leader, role.leader_epoch);
+  if (!stays_leader) partition.control().step_down(role.leader, role.leader_epoch);
   if (role.leader_epoch > given)
     log_warn_every(Duration::seconds(1), "Postponing the role of {} in leader epoch {} until a blocked write to {} has ended", change.partition,
                    role.leader_epoch, partition.log()->health()->path());
@@ -459,7 +460,7 @@ void ReplicaTable::on_states(const std::vector<TopicView>& topics) {
       const PartitionPtr partition = find(topic.name, state.index);
       if (partition) note_if_recreated(partition->log(), recreated);
       if (partition && partition->leader_epoch() == state.leader_epoch) partition->follower().on_in_sync();
-      if (partition && state.leader == surroundings_.self) partition->on_full_replicas(state.full_replicas);
+      if (partition && state.leader == surroundings_.self) partition->control().on_full_replicas(state.full_replicas);
     }
   }
   sync_cleared_records(surroundings_.directories, recreated);
@@ -488,7 +489,7 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     // A replica that is removed without its topic: others have the partition, and clients find them. A topic whose znode somebody removed goes as
     // well, but its log stays: the znode may have been removed by mistake.
     const bool topic_goes = leader_epoch == kEpochDuringDelete || (remove_log && unconditional);
-    partition->stop(topic_goes ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    partition->control().stop(topic_goes ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NOT_LEADER_OR_FOLLOWER);
     if (remove_log || topic_goes) erase(name);
   }
   if (!remove_log) return ErrorCode::NONE;
@@ -563,7 +564,7 @@ ErrorCode ReplicaTable::move(const TopicPartition& name, const std::string& dire
 
 void ReplicaTable::reconfigure(const std::string& topic, const LogConfigPtr& config) {
   for (const PartitionIndex index : surroundings_.directories.logs().partitions_of(topic))
-    if (const PartitionPtr partition = find(topic, index)) partition->set_config(config);
+    if (const PartitionPtr partition = find(topic, index)) partition->control().set_config(config);
 }
 
 void ReplicaTable::on_directory_offline(const std::vector<TopicPartition>& partitions) {
@@ -571,7 +572,7 @@ void ReplicaTable::on_directory_offline(const std::vector<TopicPartition>& parti
     const PartitionPtr partition = find(name.topic, name.partition);
     put(name, nullptr);
     fetchers_.unfollow(name);
-    if (partition) partition->stop(ErrorCode::KAFKA_STORAGE_ERROR);
+    if (partition) partition->control().stop(ErrorCode::KAFKA_STORAGE_ERROR);
     surroundings_.directories.logs().forget_offline(name);
   }
 }
@@ -579,7 +580,7 @@ void ReplicaTable::on_directory_offline(const std::vector<TopicPartition>& parti
 void ReplicaTable::on_registration_lost(BrokerEpoch registration) {
   surroundings_.lost_registrations.add(registration);
   registration_ = -1;
-  for (const PartitionPtr& partition : all()) partition->on_registration_lost();
+  for (const PartitionPtr& partition : all()) partition->control().on_registration_lost();
 }
 
 ReplicaTable::LiveBrokers ReplicaTable::live_brokers() const {
@@ -594,15 +595,15 @@ void ReplicaTable::on_live_brokers(const BrokerViews& brokers) {
     MutexLock lock(live_mutex_);
     live_ = live;
   }
-  for (const PartitionPtr& partition : all()) partition->on_live_brokers(*live);
+  for (const PartitionPtr& partition : all()) partition->control().on_live_brokers(*live);
 }
 
 void ReplicaTable::on_tick() {
   const LiveBrokers live = live_brokers();
   for (const PartitionPtr& partition : all()) {
     // Again, for a fetch that was under way when a broker went may have said otherwise.
-    if (live) partition->on_live_brokers(*live);
-    partition->on_tick();
+    if (live) partition->control().on_live_brokers(*live);
+    partition->control().on_tick();
     partition->follower().apply_held_log_start();
   }
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/replica/partition.h"
+#include "broker/replica/partition_role.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/mutex.h"
 

@@ -71,7 +71,7 @@ TEST(ReplicaMetrics, InSyncSetsThatLeadersChange) {
   broker.grant();
   EXPECT_EQ(updates(broker, "IsrShrinksPerSec"), 1) << "a late answer";
   ASSERT_TRUE(broker.fetch_as(kTwo, 0).ok());
-  broker.partition()->on_isr_written(broker.proposals.all.back(), ProposalOutcome::failed, std::nullopt);
+  broker.partition()->control().on_isr_written(broker.proposals.all.back(), ProposalOutcome::failed, std::nullopt);
   EXPECT_EQ(updates(broker, "FailedIsrUpdatesPerSec"), 1);
   broker.grant();
   EXPECT_EQ(updates(broker, "IsrExpandsPerSec"), 1);

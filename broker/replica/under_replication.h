@@ -11,7 +11,7 @@ namespace quokka {
 // It is false on a follower.
 inline bool is_under_replicated(const Partition& partition, const Partition::State& state) {
   if (!state.reassigning) return state.in_sync < state.replicas;
-  return std::ranges::any_of(state.absent, [&](const Leader::Absent& each) {
+  return std::ranges::any_of(state.absent, [&](const OutOfSyncFollower& each) {
     return !partition.standing(each.id).is_adding;
   });
 }

@@ -7,7 +7,7 @@
 // these the next controller need not read every state. Tag 31 of the request marks one that lists all topics. (Kafka accepts `type` FULL only from KRaft.)
 // If the brokers are tagged, a response with STALE_CONTROLLER_EPOCH has the newest controller epoch that the receiver knows in its own tag 31.
 // Tags 24 to 26 of a partition are the logs of its live replicas while it is offline, and its eligible leader replicas. Tag 27 lists its replicas on
-// full disks, and tags 19 to 23 are the other fields of Eligibility. Tags 29 and 30 of a broker are BrokerView::has_heartbeats and BrokerView::is_suspected.
+// full disks, and tags 20 to 23 and 28 are the other fields of Eligibility. Tags 29 and 30 of a broker are BrokerView::has_heartbeats and BrokerView::is_suspected.
 // In the request itself, tag 29 says that unchanged partitions are omitted, and tag 30 that the live brokers are. The response then has hashes of the
 // receiver's partitions (tag 29) and brokers (tag 30), by which the controller checks that nothing is missing. See MetadataDeltas.
 #pragma once
@@ -106,7 +106,6 @@ inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataPartitionState
   c.field(m.zk_version, "zk_version");
   c.field(m.replicas, "replicas");
   c.field(m.offline_replicas, "offline_replicas", since(4).or_dropped());
-  c.tag(m.receivers, 19, "receivers", since(6).or_dropped());
   c.tag(m.shared_end, 20, "shared_end", since(6).or_dropped());
   c.tag(m.min_isr, 21, "min_isr", since(6).or_dropped());
   c.tag(m.outage_epoch, 22, "outage_epoch", since(6).or_dropped());
@@ -115,6 +114,7 @@ inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataPartitionState
   c.tag(m.elr, 25, "elr", since(6).or_dropped());
   c.tag(m.last_known_elr, 26, "last_known_elr", since(6).or_dropped());
   c.tag(m.full_replicas, 27, "full_replicas", since(6).or_dropped());
+  c.tag(m.receivers, 28, "receivers", since(6).or_dropped());
   c.tag(m.is_recovering, 31, "is_recovering", since(6).or_dropped());
 }
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataTopicState& m) {

@@ -26,6 +26,7 @@
 #include "broker/peers/producer_ids.h"
 #include "broker/quota/client_quotas.h"
 #include "broker/quota/replication_throttle.h"
+#include "broker/replica/replica_control.h"
 #include "broker/replica/replica_table.h"
 #include "broker/replica/testing/fake_restore_guard.h"
 #include "broker/request/scratch_pool.h"

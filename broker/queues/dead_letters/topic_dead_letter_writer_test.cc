@@ -215,7 +215,7 @@ TEST_F(DeadLetterWriterTest, ALocalWriteWaitsForAllInSyncReplicas) {
   Partition::Read read;
   read.offset = Offset(3);
   read.isolation = Isolation::log_end;
-  read.follower = Leader::FollowerFetch{kTwo, {}, Offset(3), Offset(0), true};
+  read.follower = ReplicaFetch{kTwo, {}, Offset(3), Offset(0), true};
   ASSERT_TRUE(target->read(read));
   on_.run();
   EXPECT_EQ(result_, ErrorCode::NONE);

@@ -10,6 +10,7 @@
 
 #include "broker/log/testing/test_log.h"
 #include "broker/replica/partition_follower.h"
+#include "broker/replica/replica_control.h"
 #include "broker/replica/replica_table.h"
 
 namespace quokka::testing {
@@ -112,7 +113,7 @@ class ReplicasOnMemory {
     read.isolation = Isolation::log_end;
     read.current_leader_epoch = partition()->leader_epoch();
     read.last_fetched_epoch = LeaderEpoch(last_epoch);
-    read.follower = Leader::FollowerFetch{follower, epoch, Offset(offset), Offset(0), true};
+    read.follower = ReplicaFetch{follower, epoch, Offset(offset), Offset(0), true};
     read.copier = follower;
     read.replica = follower;
     return partition()->read(read);
@@ -123,7 +124,7 @@ class ReplicasOnMemory {
   // The controller answers the last proposal.
   void grant() {
     const IsrProposal granted = proposals.all.back();
-    partition()->on_isr_written(granted, ProposalOutcome::done,
+    partition()->control().on_isr_written(granted, ProposalOutcome::done,
                                 CommittedPartitionState{granted.leader_epoch, PartitionEpoch(granted.partition_epoch.value + 1), granted.isr, false, false,
                                                         granted.shared_end});
   }
