@@ -19,7 +19,7 @@ class RestoredZookeeperTest : public testing::Test {
   RestoredZookeeperTest() : cluster_({.brokers = 3, .keys = {{"min.insync.replicas", "2"}}, .has_own_zookeeper = true}) { look_anew(); }
 
   void produce(int count) {
-    KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}});
+    KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}, {"allow.auto.create.topics", "false"}});
     for (int i = 0; i < count; ++i) producer.send("orders", 0, "record");
     producer.flush_all_delivered();
   }
@@ -106,11 +106,13 @@ TEST_F(RestoredZookeeperTest, ARecreatedTopicOutlastsTwoRestoresUnderRunningBrok
   admin.create_topic_and_wait("other", 1, 1);
   ASSERT_TRUE(eventually(client_timeout_ms, [&] { return stamp(1) != before[0] && stamp(2) != before[1] && stamp(3) != before[2]; }));
   back_up();
+  // The controller may have changed during the backup, and librdkafka would keep asking the old one.
+  znodes_->write("/admin/delete_topics/orders", "");
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] { return znodes_->children("/brokers/topics").size() == 1; })) << cluster_.explanation();
   ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
-    admin.delete_topic("orders");
-    return znodes_->children("/brokers/topics").size() == 1;
+    KafkaAdmin(cluster_.bootstrap()).create_topic("orders", 1, 3);
+    return all_in_sync();
   }));
-  admin.create_topic_and_wait("orders", 1, 3);
   produce(30);
   for (int round = 0; round < 2; ++round) {
     restore();
