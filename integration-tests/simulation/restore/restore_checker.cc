@@ -53,9 +53,14 @@ void RestoreChecker::lose_power(BrokerMachine& victim) {
   for (const std::string& log : log_names_on(victim)) before[log] = records_on(victim, log);
   victim.lose_power();
   for (auto& [log, lost] : before) {
-    for (const auto& broker : cluster_.brokers)
+    // The victim's log ends at its first hole, although later pages may have reached the disk.
+    const RecordsOnDisk kept = records_on(victim, log);
+    while (!lost.empty() && kept.contains(lost.begin()->first)) lost.erase(lost.begin());
+    for (const auto& broker : cluster_.brokers) {
+      if (broker.get() == &victim) continue;
       for (const auto& [offset, record] : records_on(*broker, log))
         if (lost.contains(offset) && lost.at(offset) == record) lost.erase(offset);
+    }
     for (const auto& [offset, record] : lost) records_.at(record.number).has_lost_last_copy = true;
   }
 }

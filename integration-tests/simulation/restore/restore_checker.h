@@ -17,7 +17,7 @@ class RestoreChecker {
   void on_retention_set(const std::string& topic, bool is_limited);
   void on_topic_deleted(TopicId id) { deleted_.insert(id); }
   void on_unclean_election(const TopicPartition& tp);
-  // Cuts the power of a broker, and excuses only the records that no disk has afterwards.
+  // Cuts the power of a broker, and excuses only the records that no log has afterwards.
   void lose_power(BrokerMachine& victim);
 
   bool has_limited_retention(const std::string& topic) const { return limited_.contains(topic); }

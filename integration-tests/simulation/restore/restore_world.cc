@@ -174,7 +174,7 @@ void RestoreWorld::operate(bool takes_backup) {
         cluster_.note("a backup is taken");
         backup_ = cluster_.zookeeper.backup();
       });
-    if (!has_lost_power_ && draw_.one_in(40)) lose_power_during_catch_up();
+    if (!has_lost_power_ && draw_.one_in(20)) lose_power_during_catch_up();
     draw_.one_in(3) ? disturb_broker() : change_topic(draw_.one_of(topics_));
     cluster_.run_for(pause);
   }
@@ -231,10 +231,12 @@ void RestoreWorld::lose_power_during_catch_up() {
     cluster_.run_for(Duration::seconds(2));
   }
   BrokerMachine& follower = cluster_.broker(draw_.one_of(state.isr));
-  const RecordsOnDisk before = records_on(follower, tp.str());
+  const RecordsOnDisk written = records_on(cluster_.broker(state.leader), tp.str());
+  if (written.empty()) return;
   start(follower);
   cluster_.run_until(
-      Duration::seconds(1), [&] { return records_on(follower, tp.str()) != before; },
+      Duration::seconds(1),
+      [&] { return records_on(follower, tp.str()).contains(written.rbegin()->first); },
       Duration::millis(1));
   follower.kill();
   has_lost_power_ = true;

@@ -12,7 +12,7 @@
 namespace quokka::simulation {
 namespace {
 
-Properties restored_broker_configs(int id, bool has_heartbeats) {
+Properties restored_broker_configs(int id, bool has_heartbeats, bool syncs_rarely) {
   return {{"broker.id", std::to_string(id)},
           {"zookeeper.connect", "zookeeper:2181"},
           {"zookeeper.session.timeout.ms", "2000"},
@@ -29,6 +29,7 @@ Properties restored_broker_configs(int id, bool has_heartbeats) {
           {"controller.socket.timeout.ms", "3000"},
           {"request.timeout.ms", "3000"},
           {"controlled.shutdown.retry.backoff.ms", "300"},
+          {"quokka.log.sync.interval.ms", syncs_rarely ? "300000" : "1000"},
           {"quokka.log.dir.reserve.bytes", "4000"},
           {"quokka.failover.silence.ms", has_heartbeats ? "1500" : "-1"}};
 }
@@ -106,8 +107,8 @@ RestoredCluster::RestoredCluster(uint64_t seed, bool traces) : agenda(seed) {
                                        [](int, bool) { return false; },
                                        [](int) {},
                                        [](const Call&, const Response&) {}};
-    brokers.push_back(std::make_unique<BrokerMachine>(std::move(around), id,
-                                                      restored_broker_configs(id, has_heartbeats)));
+    brokers.push_back(std::make_unique<BrokerMachine>(
+        std::move(around), id, restored_broker_configs(id, has_heartbeats, seed % 3 == 1)));
   }
 }
 
