@@ -251,7 +251,7 @@ bool PartitionFollower::detect_missed_purge(PurgeSource source, Bytes batches,
       response.missing_offsets += std::max<int64_t>(0, offsets - count_records(*batch));
     response.end = batch->next_offset();
   }
-  response.reaches_high_watermark = response.end >= leader_high_watermark;
+  response.high_watermark = leader_high_watermark;
   // Damage can look like a gap. The append rejects it.
   if (response.missing_offsets > 0 && !check_batches(name_, batches)) return false;
 

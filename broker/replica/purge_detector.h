@@ -27,7 +27,7 @@ class PurgeDetector {
     Offset from;                  // the follower's log end offset
     Offset end;                   // the same after the append
     int64_t missing_offsets = 0;  // between these two
-    bool reaches_high_watermark = false;
+    Offset high_watermark{};
     bool reports_purges = false;  // Such a leader has checked the gaps itself.
   };
   struct LogFacts {

@@ -79,6 +79,11 @@ TEST_F(PurgeDetectorTest, ARejectedCopyDoesNotConfirmItself) {
   EXPECT_TRUE(detects(records(9)));
 }
 
+TEST_F(PurgeDetectorTest, ACopyIsRejectedBeforeTheLeaderWouldWaitForIt) {
+  ASSERT_TRUE(copies({1, 4}, kSlow));
+  EXPECT_TRUE(follower().detect_missed_purge(source_, records(9), Offset(12)));
+}
+
 TEST_F(PurgeDetectorTest, AGapUnderAnotherLeaderEndsTheCopy) {
   ASSERT_TRUE(copies({1}));
   source_.leader = kThree;
