@@ -194,6 +194,7 @@ void describe_epochs(const Parts& parts, const TopicPartition& name, bool is_res
   const size_t epochs_max = is_restored ? 32 : 4;
   const PartitionLogPtr log = parts.directories.logs().find(name);
   if (!log) return;
+  answer.was_closed_by_kafka = parts.directories.logs().directory_of(log->health()).previous_run().was_closed_by_kafka();
   const StateLock lock(*log->mutex);
   const std::vector<EpochStart>& all = log->log->epochs().entries();
   for (size_t i = all.size() - std::min(all.size(), epochs_max); i < all.size(); ++i) epochs.push_back({all[i].epoch, all[i].start});

@@ -16,6 +16,7 @@ Status PreviousRun::read(std::optional<int32_t> start_count) {
   std::optional<int32_t> stored;
   if (Status status = migrate(stored); !status) return status;
   const DirectoryHeader header = file_.header();
+  was_closed_by_kafka_ = ending_ == Ending::clean_by_other_program && !stored;
   is_first_run_ = header == DirectoryHeader() && file_.keys().empty();
   was_damaged_ = header.was_damaged;
   if (closed_the_table()) stored = header.start_count;

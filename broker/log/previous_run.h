@@ -26,6 +26,8 @@ class PreviousRun {
   Status read(std::optional<int32_t> start_count);
   // True if a clean shutdown wrote the table, and no other program has run here since.
   bool closed_the_table() const { return ending_ == Ending::clean; }
+  // True after a clean shutdown of Kafka, or of a release that kept no records.
+  bool was_closed_by_kafka() const { return was_closed_by_kafka_; }
   // The clean shutdown ended the broker's previous run, and not an earlier one as in a snapshot.
   bool is_current() const { return is_current_; }
   // Returns the facts of a log that was loaded from `path`, and puts them into the table.
@@ -47,6 +49,7 @@ class PreviousRun {
   Ending ending_ = Ending::crash;
   bool is_current_ = false;
   bool is_first_run_ = false;  // This release has stored nothing in the directory.
+  bool was_closed_by_kafka_ = false;
   bool was_damaged_ = false;
   OffsetCheckpoint old_intact_ends_;  // of release 0.4.0
 };

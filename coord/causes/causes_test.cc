@@ -99,6 +99,16 @@ TEST(PartitionCauses, AnOfflinePartitionNeedsItsInSyncReplicas) {
       << problem.advice;
 }
 
+TEST(PartitionCauses, ACrashedSoleLeaderNeedsOnlyItsReceivers) {
+  PartitionView offline = partition(3, kNoLeader, {kOne}, {kOne, kTwo, kThree});
+  offline.eligibility = {{}, {kTwo, kThree}, Offset(40)};
+  offline.eligibility.receivers = {kThree};
+  offline.logs = {{kOne, LeaderEpoch(1), Offset(50), LogIntegrity::unverified}};
+  const Problem problem =
+      explain_offline(kOrders, offline, *view_of({kOne}, {offline}), std::nullopt);
+  EXPECT_TRUE(tells(problem.advice, "Start or repair broker 3.")) << problem.advice;
+}
+
 TEST(PartitionCauses, APartitionWithoutLiveReplicasCanStartEmpty) {
   const PartitionView lost = partition(3, kNoLeader, {kTwo}, {kOne, kTwo, kThree});
   const Problem problem = explain_offline(kOrders, lost, *view_of({}, {lost}), std::nullopt);

@@ -69,16 +69,21 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
 // The controller has compared the logs of the live replicas, and none is known to be complete.
 void explain_election_cost(const TopicPartition& name, const PartitionView& partition,
                            Problem& problem) {
+  const ReportedLog& winner = partition.logs.front();
+  const Eligibility& facts = partition.eligibility;
+  const bool has_shared = facts.shared_end.value >= 0 && winner.end >= facts.shared_end &&
+                          contains(partition.isr, winner.broker);
   std::vector<BrokerId> absent, holders;
   for (const BrokerId id : partition.replicas) {
     if (std::ranges::count(partition.logs, id, &ReportedLog::broker) > 0) continue;
     absent.push_back(id);
-    if (contains(partition.isr, id) || contains(partition.eligibility.eligible, id) ||
-        contains(partition.eligibility.last_known, id))
+    if (contains(partition.isr, id) || contains(facts.eligible, id) ||
+        contains(has_shared ? facts.receivers : facts.last_known, id))
       holders.push_back(id);
   }
-  const std::string needed = brokers_text(holders.empty() ? absent : holders);
-  const ReportedLog& winner = partition.logs.front();
+  // Any replica may have more records than a log that was lost.
+  const std::string needed = brokers_text(
+      holders.empty() || winner.integrity == LogIntegrity::recreated ? absent : holders);
   problem.cause +=
       " No live replica is known to have every committed record. " + describe_logs(partition.logs);
   if (absent.empty()) {
@@ -86,10 +91,10 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
     problem.advice = "If consumers can accept that offsets are used again";
   } else {
     problem.cause += " The log end offset is unknown for " + brokers_text(absent) + ".";
-    const auto is_named = [&](BrokerId id) { return contains(partition.isr, id); };
+    const auto is_not_eligible = [&](BrokerId id) { return !contains(facts.eligible, id); };
     if (problem.advice.empty())
       problem.advice = "Start or repair " + needed + ".";
-    else if (std::erase_if(holders, is_named); !holders.empty())
+    else if (std::erase_if(holders, is_not_eligible); !holders.empty())
       problem.advice +=
           " You can also start " + brokers_text(holders) + ", which may have all records.";
     problem.advice += " If the data of " + needed + " is lost for good";

@@ -48,6 +48,7 @@ struct ReplicaLog {
   int32_t min_insync_replicas = 0;
   Offset start{};                          // only for a restored state
   std::map<Offset, LeaderEpoch> epochs{};  // the latest leader epochs, by their start offsets; only for a state without a leader
+  bool was_closed_by_kafka = false;        // It is unverified, but no crash has ended its last run.
 };
 using ReplicaLogs = std::map<BrokerId, ReplicaLog>;
 // Orders logs by their last leader epoch, and then by their end. A log that retention has emptied has no last record, so only its end counts.

@@ -227,6 +227,21 @@ TEST_F(EligibleReplicasTest, TheOperatorDecidesBetweenAnExpiredFollowerAndALonge
   EXPECT_EQ(leader(), 3);
 }
 
+TEST_F(EligibleReplicasTest, ASoleLeaderOfAForeignControllerWaitsUnlessKafkaStoppedCleanly) {
+  lower_min_isr_and_fail_all();
+  states.at(tp_).eligibility = {};
+  own_controllers_since = ControllerEpoch(3);
+  elect(ControllerEpoch(3));
+  start(1, 100, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  fail({1});
+  set_log(1, 100, LogIntegrity::unverified).was_closed_by_kafka = true;
+  start(1);
+  time_out();
+  EXPECT_EQ(leader(), 1);
+}
+
 TEST_F(EligibleReplicasTest, ALateProposalDoesNotRemoveAReceiver) {
   lower_min_isr();
   const LeaderAndIsr earlier = states.at(tp_);

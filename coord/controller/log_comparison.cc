@@ -39,8 +39,11 @@ LogComparison::LogComparison(const LeaderAndIsr& state, const Replicas& replicas
   const std::optional<BrokerId> best = longest_of(holders_);
   if (best && logs.at(*best).integrity != LogIntegrity::recreated) best_holder_ = &logs.at(*best);
   const bool has_shared =
-      best_holder_ != nullptr && shared_end.value >= 0 && best_holder_->end >= shared_end;
+      best_holder_ != nullptr &&
+      (shared_end.value >= 0 ? best_holder_->end >= shared_end
+                             : best_holder_->was_closed_by_kafka && contains(state.isr, *best));
   const auto adds_nothing = [&](BrokerId id) {
+    if (has_intact_holder()) return true;
     if (has_shared && !contains(state.eligibility.receivers, id)) return true;
     if (!contains(responders_, id) || logs.at(id).end.value < 0) return false;
     const ReplicaLog& log = logs.at(id);
@@ -125,7 +128,8 @@ Replicas LogComparison::unmeasured_of(const Replicas& replicas) const {
 
 std::optional<BrokerId> LogComparison::winner() const {
   const std::optional<BrokerId> best = longest_of(candidates_);
-  const bool is_usable = best && logs_.at(*best).integrity != LogIntegrity::recreated;
+  const bool is_usable =
+      best && (best_holder_ != nullptr || logs_.at(*best).integrity != LogIntegrity::recreated);
   if (const Replicas in_sync = unmeasured_of(state_.isr);
       !in_sync.empty() && !(is_usable && (contains(state_.isr, *best) || has_intact_holder())))
     return in_sync.front();

@@ -125,6 +125,7 @@ struct LeaderAndIsrResponse {
     int8_t store_access = 0;
     Offset log_start{-1};
     Array<LeaderAndIsrEpoch> epochs{};
+    bool was_closed_by_kafka = false;  // see ReplicaLog
   };
   struct LeaderAndIsrTopicError {
     Uuid topic_id;
@@ -143,6 +144,7 @@ inline void fields(Codec& c, LeaderAndIsrResponse::LeaderAndIsrPartitionError& m
   c.field(m.topic_name, "topic_name", until(4).or_dropped());
   c.field(m.partition_index, "partition_index");
   c.field(m.error_code, "error_code");
+  c.tag(m.was_closed_by_kafka, 21, "was_closed_by_kafka", since(5).or_dropped());
   c.tag(m.log_start, 22, "log_start", since(5).or_dropped());
   c.tag(m.epochs, 23, "epochs", since(5).or_dropped());
   c.tag(m.high_watermark, 24, "high_watermark", since(5).or_dropped());

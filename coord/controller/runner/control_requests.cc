@@ -192,6 +192,7 @@ AddressedRequest request(const StopReplicaSend& send, BrokerId controller, Contr
 ReplicaLog reported_log(const LeaderAndIsrResponse::LeaderAndIsrPartitionError& partition) {
   ReplicaLog log{partition.newest_epoch, partition.last_epoch, partition.log_end, partition.high_watermark,
                  static_cast<LogIntegrity>(partition.integrity), partition.min_insync_replicas, partition.log_start};
+  log.was_closed_by_kafka = partition.was_closed_by_kafka;
   for (const auto& each : partition.epochs) log.epochs[each.start_offset] = each.epoch;
   return log;
 }
