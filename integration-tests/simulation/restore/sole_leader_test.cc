@@ -1,6 +1,7 @@
 // A leader commits records alone, and then loses all that it has not synced.
 #include <gtest/gtest.h>
 
+#include "coord/view/cluster_view.h"
 #include "integration-tests/simulation/restore/restore_clients.h"
 #include "protocol/base/log.h"
 
