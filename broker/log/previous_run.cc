@@ -16,7 +16,9 @@ Status PreviousRun::read(std::optional<int32_t> start_count) {
   std::optional<int32_t> stored;
   if (Status status = migrate(stored); !status) return status;
   const DirectoryHeader header = file_.header();
-  was_closed_by_kafka_ = ending_ == Ending::clean_by_other_program && !stored;
+  // A snapshot from before the take-over has Kafka's marker too, but has missed a start.
+  const bool has_missed_start = start_count.value_or(0) > std::max(header.start_count, 0) + 1;
+  was_closed_by_kafka_ = ending_ == Ending::clean_by_other_program && !stored && !has_missed_start;
   is_first_run_ = header == DirectoryHeader() && file_.keys().empty();
   was_damaged_ = header.was_damaged;
   if (closed_the_table()) stored = header.start_count;

@@ -283,6 +283,18 @@ TEST(RecordedFacts, AnExpiredLogKeepsItsLeaderEpochAcrossRestarts) {
   }
 }
 
+TEST(RecordedFacts, ASnapshotFromBeforeTheTakeOverDoesNotCountAsClosedByKafka) {
+  for (const int32_t earlier_starts : {0, 1}) {
+    Broker broker;
+    broker.follow({kOne, kTwo});
+    broker.write(kMarker, kKafkasMarker);
+    broker.start_count = earlier_starts;
+    broker.restart(false);
+    const LogDirectory& directory = broker.directories->logs().directory_of(broker.log()->health());
+    EXPECT_EQ(directory.previous_run().was_closed_by_kafka(), earlier_starts == 0);
+  }
+}
+
 TEST(RecordedFacts, ACompactedLogThatKafkaHasUsedMayLackPurgedRecords) {
   const auto purged_end_after = [](const std::function<void(Broker&)>& meanwhile) {
     LogConfig config;
