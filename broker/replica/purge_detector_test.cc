@@ -54,6 +54,7 @@ class PurgeDetectorTest : public ::testing::Test {
 
 TEST_F(PurgeDetectorTest, AQuickCopyIsAcceptedAndReportsItsGapsWhenItLeads) {
   EXPECT_TRUE(copies({1, 4, 9}));
+  broker_.run();  // Queued tasks must not outlive the broker.
   broker_.restart(false);
   broker_.become(kOne, 2, {kOne});
   EXPECT_TRUE(broker_.fetch_as(kThree, 5)->diverging);
@@ -93,6 +94,7 @@ TEST_F(PurgeDetectorTest, AGapUnderAnotherLeaderEndsTheCopy) {
 
 TEST_F(PurgeDetectorTest, ARestartDoesNotEndTheDoubtsEvenUnderALeaderThatReportsPurges) {
   ASSERT_TRUE(copies({1, 8}, kSlow));
+  broker_.run();  // Queued tasks must not outlive the broker.
   broker_.restart(false);
   broker_.become(kThree, 1, {kThree});
   source_ = {kThree, true};
