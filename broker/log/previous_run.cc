@@ -84,7 +84,8 @@ LogIntegrity PreviousRun::integrity_of(const TopicPartition& partition, const Re
 
 bool PreviousRun::may_be_foreign(const ReplicaKey& key) const {
   if (ending_ != Ending::crash) return ending_ == Ending::clean_by_other_program;
-  // This release resets closed_end at its start. If it is still set, another program has run since.
+  // Our clean shutdown stores closed_end, and our next start clears it. If it is still set although
+  // the clean shutdown marker is gone, Kafka or an earlier release may have started and crashed.
   return is_first_run_ || file_.find(key).closed_end.value >= 0;
 }
 

@@ -256,7 +256,7 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
 
 Leader::Effects Leader::on_tick(MonoTime now) {
   Effects effects;
-  // No election needs a silent follower once several replicas have committed what it has received.
+  // A follower that has stopped fetching need not become a receiver if an ISR of two or more has committed all records that it fetched.
   for (auto& [id, follower] : followers_) {
     const bool is_silent = now - follower.last_fetch > settings_.replica_lag_max && now >= follower.active_until;
     if (is_silent && committed_.isr.size() > 1 && follower.leader_end_at_last_fetch <= high_watermark_) follower.sharing = Sharing::none;

@@ -252,7 +252,7 @@ bool PartitionFollower::detect_missed_purge(PurgeSource source, Bytes batches,
     response.end = batch->next_offset();
   }
   response.high_watermark = leader_high_watermark;
-  // Damage can look like a gap. The append rejects it.
+  // A corrupt batch can look like a gap in the offsets. append_fetched() rejects that batch.
   if (response.missing_offsets > 0 && !check_batches(name_, batches)) return false;
 
   StateLock lock(*log_->mutex);
