@@ -4,6 +4,7 @@
 #include <map>
 
 #include "broker/log/log_names.h"
+#include "broker/log/log_scan.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
@@ -297,8 +298,9 @@ LogIntegrity DirectoryLoader::restore_facts(LogDirectory& directory, Log& log) {
     directory.replicas().set(key, record);
   }
   // Kafka records no purges, and has no cleaner checkpoint for a compacted log that it has copied.
-  if (log.config()->cleanup_compact && directory.previous_run().may_be_foreign(key))
-    log.compaction().purged().raise_end(log.high_watermark());
+  // After a crash, the stored high watermark may be from before that copy.
+  if (log.config()->cleanup_compact && directory.previous_run().may_be_foreign())
+    log.compaction().purged().raise_end(gapless_from(log.local(), log.high_watermark()));
   const ReplicaRecord facts = directory.previous_run().settle(
       key, log.files().directory(), log.log_end(), log.config()->cleanup_compact);
   log.compaction().purged().raise_end(facts.purged_end);
@@ -326,7 +328,8 @@ void DirectoryLoader::renew_records(LogDirectory& directory) {
   }
   if (file.header().was_damaged) distrust_offline_logs(directory, ports_.logs);
   file.change_header([](DirectoryHeader& header) { header.was_damaged = false; });
-  (void)file.sync();  // A full disk must not stop the start.
+  // A full disk must not stop the start.
+  if (file.sync()) directory.previous_run().witness_this_run();
 }
 
 void DirectoryLoader::finish_directory(LogDirectory& directory) {

@@ -977,7 +977,7 @@ TEST(LogDirectories, WhatPeopleAndOtherProgramsLeaveStaysAndHarmsNothing) {
   const std::vector<std::string> files = {
       "t-3", "notes.tmp", "t-0.tmp", ".meta.properties.swp", "meta.properties~", "recovery-point-offset-checkpoint.old.tmp"};
   for (const std::string& name : files) std::ofstream(data.path() + "/" + name) << "a person's";
-  const std::vector<std::string> ours = {"recovery-point-offset-checkpoint.12.tmp", "meta.properties.tmp", "replication-offset-checkpoint.tmp"};
+  const std::vector<std::string> ours = {"recovery-point-offset-checkpoint.12.tmp", "meta.properties.tmp", "log-start-offset-checkpoint.tmp"};
   for (const std::string& name : ours) std::ofstream(data.path() + "/" + name) << "unfinished";
   Life life(disk, {data.path()});
   life.start();

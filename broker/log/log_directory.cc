@@ -138,7 +138,7 @@ Result<std::vector<std::string>> LogDirectory::begin_loading(
 // Matches "<name>.tmp" and "<name>.<number>.tmp".
 bool LogDirectory::is_unfinished(std::string_view name) {
   if (name == DirectorySpace::kProbeFile) return true;
-  if (!name.ends_with(".tmp")) return false;
+  if (!name.ends_with(".tmp") || name == kRunWitness) return false;
   name.remove_suffix(4);
   // The broker may be storing its metadata stamp in this file while the logs are loaded. If a crash
   // has left the temporary file, the next write replaces it.
@@ -167,6 +167,7 @@ void LogDirectory::mark_clean_shutdown() {
   if (start_count_ && (loaded_ || previous_run_.is_current()))
     replicas_.change_header([&](DirectoryHeader& header) { header.start_count = *start_count_; });
   if (!replicas_.sync()) return;
+  previous_run_.remove_witness();
   (void)disk_.replace_file(
       path() + "/" + kCleanShutdownMark,
       bytes_of(has_records ? kCleanShutdownWithRecords : kCleanShutdownWithStamp));

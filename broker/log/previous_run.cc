@@ -7,6 +7,12 @@
 #include "protocol/base/text_parts.h"
 
 namespace quokka {
+namespace {
+
+constexpr std::string_view kWitnessText =
+    "Quokka keeps this file while it runs, to notice after a crash whether Kafka has run here.\n";
+
+}  // namespace
 
 Status PreviousRun::read(std::optional<int32_t> start_count) {
   const auto marker = disk_.read_file(directory_ + "/" + kCleanShutdownMark);
@@ -19,7 +25,8 @@ Status PreviousRun::read(std::optional<int32_t> start_count) {
   // A snapshot from before the take-over has Kafka's marker too, but has missed a start.
   const bool has_missed_start = start_count.value_or(0) > std::max(header.start_count, 0) + 1;
   was_closed_by_kafka_ = ending_ == Ending::clean_by_other_program && !stored && !has_missed_start;
-  is_first_run_ = header == DirectoryHeader() && file_.keys().empty();
+  const auto witness = disk_.read_file(witness_path());
+  has_witness_ = witness && *witness == kWitnessText;
   was_damaged_ = header.was_damaged;
   if (closed_the_table()) stored = header.start_count;
   // The stored count is too high after ZooKeeper was restored, which says nothing about the disk.
@@ -82,12 +89,16 @@ LogIntegrity PreviousRun::integrity_of(const TopicPartition& partition, const Re
   return is_intact ? LogIntegrity::intact : LogIntegrity::unverified;
 }
 
-bool PreviousRun::may_be_foreign(const ReplicaKey& key) const {
-  if (ending_ != Ending::crash) return ending_ == Ending::clean_by_other_program;
-  // Our clean shutdown stores closed_end, and our next start clears it. If it is still set although
-  // the clean shutdown marker is gone, Kafka or an earlier release may have started and crashed.
-  return is_first_run_ || file_.find(key).closed_end.value >= 0;
+bool PreviousRun::may_be_foreign() const {
+  return ending_ == Ending::crash ? !has_witness_ : ending_ == Ending::clean_by_other_program;
 }
+
+// A missing witness only makes the start after a crash more cautious.
+void PreviousRun::witness_this_run() const {
+  if (!has_witness_) (void)disk_.replace_file(witness_path(), bytes_of(kWitnessText));
+}
+
+void PreviousRun::remove_witness() const { (void)disk_.remove(witness_path()); }
 
 ReplicaRecord PreviousRun::settle(const ReplicaKey& key, const std::string& path, Offset log_end,
                                   bool is_compacted) const {

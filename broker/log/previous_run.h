@@ -16,6 +16,11 @@ namespace quokka {
 inline constexpr std::string_view kCleanShutdownWithRecords =
     R"({"version":0,"brokerEpoch":-1,"quokkaReplicas":1})";
 
+// This file exists from the end of loading until a clean shutdown. Kafka writes its checkpoint
+// through the same name as soon as it has a replica, and release 0.4.0 removes it when it starts.
+// After a crash, it therefore proves that neither has replicated here since.
+inline constexpr std::string_view kRunWitness = "replication-offset-checkpoint.tmp";
+
 // LogDirectory owns it. One thread calls read(), and then any thread may call the other methods.
 class PreviousRun {
  public:
@@ -33,12 +38,16 @@ class PreviousRun {
   // Returns the facts of a log that was loaded from `path`, and puts them into the table.
   ReplicaRecord settle(const ReplicaKey& key, const std::string& path, Offset log_end,
                        bool is_compacted) const;
-  // True if Kafka or an earlier release may have changed the log. Must precede settle().
-  bool may_be_foreign(const ReplicaKey& key) const;
+  // True if Kafka or an earlier release may have changed the logs.
+  bool may_be_foreign() const;
+  // Writes kRunWitness. The table must have durably recorded what may_be_foreign() implies.
+  void witness_this_run() const;
+  void remove_witness() const;
 
  private:
   enum class Ending { crash, clean, clean_by_other_program };
 
+  std::string witness_path() const { return directory_ + "/" + std::string(kRunWitness); }
   Status migrate(std::optional<int32_t>& stored_start_count);
   LogIntegrity integrity_of(const TopicPartition& partition, const ReplicaRecord& stored,
                             Offset log_end) const;
@@ -48,7 +57,7 @@ class PreviousRun {
   ReplicaFile& file_;
   Ending ending_ = Ending::crash;
   bool is_current_ = false;
-  bool is_first_run_ = false;  // This release has stored nothing in the directory.
+  bool has_witness_ = false;
   bool was_closed_by_kafka_ = false;
   bool was_damaged_ = false;
   OffsetCheckpoint old_intact_ends_;  // of release 0.4.0

@@ -1,7 +1,7 @@
 #include "broker/log/producer_recovery.h"
 
-#include "broker/log/batch_scanner.h"
 #include "broker/log/log_names.h"
+#include "broker/log/log_scan.h"
 #include "broker/log/producer_batches.h"
 #include "broker/producer/producer_snapshot.h"
 
@@ -56,30 +56,10 @@ Status ProducerRecovery::rebuild(WallTime now) {
 }
 
 Status ProducerRecovery::replay(Offset from, Offset to) {
-  for (const SegmentPtr& segment : local_.list()) {
-    if (segment->base_offset() >= to) break;
-    const bool active = segment == local_.active().segment();
-    const Offset end = active ? local_.active().next_offset() : segment->seal()->next_offset;
-    if (end <= from) continue;
-    const int64_t bytes = active ? local_.active().bytes() : segment->seal()->bytes;
-    int64_t position = 0;
-    if (from > segment->base_offset()) {
-      if (active) {
-        position = local_.active().position_before(from);
-      } else {
-        auto before = segment->position_before(from);
-        if (!before) return before.error();
-        position = *before;
-      }
-    }
-    auto file = segment->file();
-    if (!file) return file.error();
-    BatchScanner scanner(*file, position, bytes);
-    while (const auto batch = scanner.next())
-      if (batch->base_offset() >= from && batch->base_offset() < to)
-        (void)apply_to_producers(*batch, producers_);
-    if (scanner.stop() == BatchScanner::Stop::failed) return scanner.error();
-  }
+  const auto apply = [this](const BatchView& batch) {
+    (void)apply_to_producers(batch, producers_);
+  };
+  if (Status status = scan_batches(local_, from, to, apply); !status) return status;
   // Transactions that ended below the high watermark are final.
   producers_.on_high_watermark(offsets_.high_watermark());
   return {};

@@ -238,36 +238,35 @@ TEST(RecordedFacts, ALogThatDivergesBelowItsStartIsCopiedFromTheLeadersStart) {
   }
 }
 
-TEST(RecordedFacts, ACancellationThatPrecedesItsMetadataKeepsANeededReplica) {
-  LogConfig config;
-  config.min_insync_replicas = 2;
-  Broker broker(config);
-  broker.follow({kTwo});
-  PartitionRole role = Broker::role(kTwo, 2, {kTwo, kOne});
-  role.adding = {kOne};
-  broker.table->become({{kPartition, broker.topic_id, broker.registration, role}});
-  const PartitionView state{.leader = kTwo, .isr = role.isr, .replicas = role.replicas};
-  EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(3), true, {}, state), ErrorCode::NONE);
-  EXPECT_EQ(broker.strays(), 1u);
+// A reassignment has added broker 1, and the leader needs it for min.insync.replicas.
+class CancelledReplicaTest : public ::testing::Test {
+ protected:
+  CancelledReplicaTest() {
+    broker_.follow({kTwo});
+    role_.adding = {kOne};
+    broker_.table->become({{kPartition, broker_.topic_id, broker_.registration, role_}});
+  }
+  ErrorCode cancel() {
+    const PartitionView state{.leader = kTwo, .isr = role_.isr, .replicas = role_.replicas};
+    return broker_.table->stop(kPartition, LeaderEpoch(3), true, {}, state);
+  }
+
+  Broker broker_{LogConfig{.min_insync_replicas = 2}};
+  PartitionRole role_ = Broker::role(kTwo, 2, {kTwo, kOne});
+};
+
+TEST_F(CancelledReplicaTest, ItIsKeptIfTheCancellationPrecedesItsMetadata) {
+  EXPECT_EQ(cancel(), ErrorCode::NONE);
+  EXPECT_EQ(broker_.strays(), 1u);
 }
 
-TEST(RecordedFacts, APostponedAndRepeatedCancellationKeepsANeededReplica) {
-  LogConfig config;
-  config.min_insync_replicas = 2;
-  Broker broker(config);
-  broker.follow({kTwo});
-  PartitionRole role = Broker::role(kTwo, 2, {kTwo, kOne});
-  role.adding = {kOne};
-  broker.table->become({{kPartition, broker.topic_id, broker.registration, role}});
-  auto& condition = broker.log()->health()->activity().condition;
+TEST_F(CancelledReplicaTest, ItIsKeptIfTheCancellationIsPostponedAndRepeated) {
+  auto& condition = broker_.log()->health()->activity().condition;
   condition = DiskCondition::hanging;
-  const PartitionView state{.leader = kTwo, .isr = role.isr, .replicas = role.replicas};
-  for (int request = 0; request < 2; ++request)
-    EXPECT_EQ(broker.table->stop(kPartition, LeaderEpoch(3), true, {}, state),
-              ErrorCode::KAFKA_STORAGE_ERROR);
+  for (int request = 0; request < 2; ++request) EXPECT_EQ(cancel(), ErrorCode::KAFKA_STORAGE_ERROR);
   condition = DiskCondition::responsive;
-  broker.table->on_disk_recovered();
-  EXPECT_EQ(broker.strays(), 1u);
+  broker_.table->on_disk_recovered();
+  EXPECT_EQ(broker_.strays(), 1u);
 }
 
 TEST(RecordedFacts, AnExpiredLogKeepsItsLeaderEpochAcrossRestarts) {
@@ -310,6 +309,26 @@ TEST(RecordedFacts, ACompactedLogThatKafkaHasUsedMayLackPurgedRecords) {
   EXPECT_EQ(purged_end_after([](Broker& broker) { broker.write(kMarker, kKafkasMarker); }), 8);
   EXPECT_EQ(purged_end_after([](Broker& broker) { (void)broker.disk.remove(kMarker); }), 8)
       << "Kafka has crashed";
+}
+
+TEST(RecordedFacts, AKafkaRunBetweenTwoCrashesIsNoticedAndRemembered) {
+  LogConfig config;
+  config.cleanup_compact = true;
+  Broker broker(config);
+  broker.follow({kOne, kTwo}, Offset(0), Offset(8));
+  ASSERT_TRUE(broker.partition()->follower().append_fetched(
+      LeaderEpoch(1), testing::leader_batches(20, 5, 1), Offset(8), Offset(0)));
+  for (int crashes = 0; crashes < 2; ++crashes) {
+    broker.restart(false);
+    EXPECT_EQ(broker.purged_end(), Offset(0));
+  }
+  const std::string checkpoint = broker.log()->health()->path() + "/replication-offset-checkpoint";
+  broker.write(checkpoint + ".tmp", "0\n0\n");
+  ASSERT_TRUE(broker.disk.rename(checkpoint + ".tmp", checkpoint));
+  for (int crashes = 0; crashes < 2; ++crashes) {
+    broker.restart(false);
+    EXPECT_EQ(broker.purged_end(), Offset(20)) << "the end of the last gap";
+  }
 }
 
 TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
