@@ -8,6 +8,7 @@
 #include "integration-tests/simulation/link/linked_cluster.h"
 #include "integration-tests/simulation/restore/restore_clients.h"
 #include "protocol/base/log.h"
+#include "protocol/messages/leader_and_isr.h"
 
 namespace quokka::simulation {
 namespace {
@@ -82,6 +83,33 @@ TEST_F(StampsTest, TheFirstAllocationAfterAReconnectionSkipsProducerIds) {
   const auto block = znodes::parse_producer_id_block(cluster_.znode(znodes::kProducerIdBlock));
   ASSERT_TRUE(block);
   EXPECT_GT(block->first, int64_t{1} << 32);
+}
+
+// Sends broker 1 a request of a term that ZooKeeper has lost.
+struct LostController final : Client {
+  explicit LostController(RestoredCluster& cluster)
+      : Client(cluster.agenda, cluster.network, cluster.shape, 91) {
+    LeaderAndIsrRequest request;
+    request.controller_id = BrokerId(2);
+    request.controller_epoch =
+        ControllerEpoch(std::stoi(cluster.znode(znodes::kControllerEpoch)) + 1);
+    request.term = TermStamp::begin(request.controller_epoch, 7).term;
+    request.term_count = 1;
+    loop_.post([this, request] {
+      send<LeaderAndIsrResponse>(connection(1), request, 7, [](const auto&) {});
+    });
+  }
+  ~LostController() override { loop_.stop(); }
+};
+
+TEST_F(StampsTest, ATermStampThatArrivesAfterTheReconnectionStillRevealsTheRestore) {
+  cluster_.brokers[0]->disconnect_session(FakeSession::UnderWay::lost);
+  cluster_.brokers[0]->reconnect_session();
+  cluster_.run_for(Duration::millis(500));
+  ASSERT_EQ(cluster_.generation().number, 0);
+  const LostController controller(cluster_);
+  cluster_.run_for(Duration::millis(500));
+  EXPECT_EQ(cluster_.generation().number, 1);
 }
 
 TEST_F(StampsTest, AHoldForALostConfigStartsNoElectionsWhenABrokerReturns) {
