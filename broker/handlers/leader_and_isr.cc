@@ -19,6 +19,7 @@
 #include "broker/request/gathering.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "coord/configs/config_store.h"
+#include "coord/controller/election.h"
 #include "coord/remote/store_access_tracker.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/topic_name.h"
@@ -188,10 +189,9 @@ void describe_log(const Parts& parts, const TopicPartition& name, PartitionError
 
 using Epochs = std::vector<LeaderAndIsrResponse::LeaderAndIsrEpoch>;
 
-// The response points into `epochs`, which must outlive it. The limits keep the response small for a broker with 100,000 partitions. Logs can
-// differ by many epochs after a restore, but only by an unsynced tail after an outage.
+// The response points into `epochs`, which must outlive it.
 void describe_epochs(const Parts& parts, const TopicPartition& name, bool is_restored, Epochs& epochs, PartitionError& answer) {
-  const size_t epochs_max = is_restored ? 32 : 4;
+  const size_t epochs_max = reported_epochs_max(is_restored);
   const PartitionLogPtr log = parts.directories.logs().find(name);
   if (!log) return;
   answer.was_closed_by_kafka = parts.directories.logs().directory_of(log->health()).previous_run().was_closed_by_kafka();

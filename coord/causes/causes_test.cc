@@ -109,6 +109,16 @@ TEST(PartitionCauses, ACrashedSoleLeaderNeedsOnlyItsReceivers) {
   EXPECT_TRUE(tells(problem.advice, "Start or repair broker 3.")) << problem.advice;
 }
 
+TEST(PartitionCauses, AKafkaLogThatCannotBeReadPointsToTheAcl) {
+  PartitionView offline = partition(3, kNoLeader, {kOne}, {kOne, kTwo});
+  offline.logs = {{kOne, LeaderEpoch(1), Offset(50), LogIntegrity::unverified},
+                  {kTwo, LeaderEpoch(), Offset(), LogIntegrity::unknown}};
+  const Problem problem =
+      explain_offline(kOrders, offline, *view_of({kOne, kTwo}, {offline}), std::nullopt);
+  EXPECT_TRUE(tells(problem.advice, "broker 2, grant the brokers' user Read")) << problem.advice;
+  EXPECT_FALSE(tells(problem.cause, "expired")) << problem.cause;
+}
+
 TEST(PartitionCauses, APartitionWithoutLiveReplicasCanStartEmpty) {
   const PartitionView lost = partition(3, kNoLeader, {kTwo}, {kOne, kTwo, kThree});
   const Problem problem = explain_offline(kOrders, lost, *view_of({}, {lost}), std::nullopt);

@@ -66,6 +66,16 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
               "replication throttle."};
 }
 
+// Returns sentences that end with a blank, or nothing if all live replicas' logs are known.
+std::string unread_log_advice(const PartitionView& partition) {
+  std::vector<BrokerId> brokers;
+  for (const ReportedLog& log : partition.logs)
+    if (log.end.value < 0) brokers.push_back(log.broker);
+  if (brokers.empty()) return "";
+  return "If the controller logs TOPIC_AUTHORIZATION_FAILED for " + brokers_text(brokers) +
+         ", grant the brokers' user Read on the topic. ";
+}
+
 // The controller has compared the logs of the live replicas, and none is known to be complete.
 void explain_election_cost(const TopicPartition& name, const PartitionView& partition,
                            Problem& problem) {
@@ -86,7 +96,9 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
       holders.empty() || winner.integrity == LogIntegrity::recreated ? absent : holders);
   problem.cause +=
       " No live replica is known to have every committed record. " + describe_logs(partition.logs);
-  if (absent.empty()) {
+  if (absent.empty() && !unread_log_advice(partition).empty()) {
+    problem.advice = "If that does not help";
+  } else if (absent.empty()) {
     problem.cause += " The records that would show which log is the newest have expired.";
     problem.advice = "If consumers can accept that offsets are used again";
   } else {
@@ -99,6 +111,7 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
           " You can also start " + brokers_text(holders) + ", which may have all records.";
     problem.advice += " If the data of " + needed + " is lost for good";
   }
+  problem.advice.insert(0, unread_log_advice(partition));
   problem.advice +=
       ", kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type unclean --topic " +
       name.topic + " --partition " + std::to_string(name.partition.value) + " elects broker " +
@@ -125,9 +138,16 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
         " If all replicas are lost, first move the partition to a live broker with "
         "kafka-reassign-partitions.sh.";
   if (partition.logs.empty()) return;
+  problem.advice.insert(0, unread_log_advice(partition));
   problem.cause += " " + describe_logs(partition.logs);
   problem.advice += " It elects broker " + std::to_string(partition.logs.front().broker.value) +
                     ", and the other replicas set aside the records that this one lacks.";
+  if (std::ranges::count(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity) > 0)
+    problem.advice +=
+        " Beside Kafka brokers, such records are deleted instead. So first restart the Kafka "
+        "brokers "
+        "that have run during the restore, which may end the wait. Otherwise copy the partition's "
+        "directory on every broker before the election.";
 }
 
 }  // namespace

@@ -228,7 +228,10 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
     eligible_.on_log(tp.topic, answer.log);
     if (!retained_of(picture_.partition(tp)->assignment).empty())
       reassignments_.resume_if_complete(tp);
-    if (inquiries_.on_log(event.broker, tp, answer.log)) mark(tp);
+    if (answer.needs_probe)
+      inquiries_.on_unreported_log(event.broker, tp);
+    else if (inquiries_.on_log(event.broker, tp, answer.log))
+      mark(tp);
     if (suspected_.has_suspect_in_sync(tp)) {
       suspected_.on_log(tp.topic, answer.log);
       mark(tp);
@@ -246,6 +249,18 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
     if (is_offline) deletions_.on_replica_offline(event.broker, tp);
     outbox_.metadata(tp);
     mark(tp);
+  }
+  return next();
+}
+
+Effects ControllerCore::on(const LogsProbed& event) {
+  const LiveBroker* known = picture_.broker(event.broker);
+  if (known == nullptr || known->epoch != event.broker_epoch) return next();
+  for (auto [tp, log] : event.partitions) {
+    const PartitionPicture* partition = picture_.partition(tp);
+    if (partition == nullptr || !inquiries_.contains(tp)) continue;
+    log.min_insync_replicas = eligible_.estimated_minimum(tp.topic, partition->assignment);
+    if (inquiries_.on_log(event.broker, tp, log)) mark(tp);
   }
   return next();
 }

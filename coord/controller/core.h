@@ -132,6 +132,7 @@ class ControllerCore {
   Effects on(const ReassignmentsRequested& event);
   Effects on(const ElectionsRequested& event);
   Effects on(const LeaderAndIsrAnswered& event);
+  Effects on(const LogsProbed& event);
   Effects on(const StopReplicaAnswered& event);
   Effects on(const LeaderImbalanceCheckDue& event);
   Effects on(const LogInquiryHalfOver& event);

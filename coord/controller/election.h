@@ -49,7 +49,12 @@ struct ReplicaLog {
   Offset start{};                          // only for a restored state
   std::map<Offset, LeaderEpoch> epochs{};  // the latest leader epochs, by their start offsets; only for a state without a leader
   bool was_closed_by_kafka = false;        // It is unverified, but no crash has ended its last run.
+  bool is_probed = false;                  // LogProber has asked a Kafka broker for these facts. If that failed, the end is -1.
+  bool may_grow = false;                   // That broker has kept running, and may still lead or follow.
 };
+// The limits keep the reports small for a broker with 100,000 partitions. Logs can differ by many epochs after a restore, but only by an unsynced tail
+// after an outage.
+constexpr size_t reported_epochs_max(bool is_restored) { return is_restored ? 32 : 4; }
 using ReplicaLogs = std::map<BrokerId, ReplicaLog>;
 // Orders logs by their last leader epoch, and then by their end. A log that retention has emptied has no last record, so only its end counts.
 bool ends_before(const ReplicaLog& a, const ReplicaLog& b);

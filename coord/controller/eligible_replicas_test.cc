@@ -358,6 +358,158 @@ TEST_F(EligibleReplicasTest, AKafkaLeaderHasNoEligibleReplicasAndIsNotOutvoted) 
   EXPECT_EQ(leader(), 1);
 }
 
+// Broker 2 runs Kafka.
+class KafkaReplicaTest : public EligibleReplicasTest {
+ protected:
+  KafkaReplicaTest() {
+    with_eligibility.erase(BrokerId(2));
+    elect(ControllerEpoch(2));
+  }
+  void fail_together() {
+    std::erase_if(registered, [](const auto& each) { return each.first.value < 4; });
+    handle(BrokersChanged{live_brokers()});
+  }
+  // With the end -1, the probe fails.
+  ReplicaLog& set_kafka_log(int64_t end) {
+    ReplicaLog& log = set_log(2, end, LogIntegrity::unknown);
+    log.is_probed = true;
+    return log;
+  }
+  // Broker 1 has crashed.
+  int32_t leader_after_both_start(int64_t quokka_end) {
+    start(1, quokka_end, LogIntegrity::unverified);
+    start(2);
+    time_out();
+    return leader();
+  }
+  void finish_probe(int64_t end) {
+    ReplicaLog& log = set_kafka_log(end);
+    log.newest_epoch = states.at(tp_).leader_epoch;
+    handle(LogsProbed{BrokerId(2), registered.at(BrokerId(2)), {{tp_, log}}});
+  }
+  void restore() {
+    fail_together();
+    states.at(tp_).eligibility.is_restored = true;
+    generation.ahead = {BrokerId(1)};
+    elect(ControllerEpoch(3));
+    start(3, 10);
+  }
+};
+
+TEST_F(KafkaReplicaTest, ItWinsWithTheTailThatASoleLeaderHasLost) {
+  lower_min_isr_and_fail_all();
+  set_kafka_log(40);
+  EXPECT_EQ(leader_after_both_start(30), 2);
+  EXPECT_EQ(unclean_elections(), 0u);
+}
+
+TEST_F(KafkaReplicaTest, AFailedProbeCountsAsAnAbsentReplica) {
+  fail({3, 2, 1});
+  start(3, 10);
+  set_kafka_log(-1);
+  EXPECT_EQ(leader_after_both_start(30), -1);
+  finish_probe(40);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(KafkaReplicaTest, AFailedProbeDoesNotWinAgainstKnownLogsInTheIsr) {
+  fail_together();
+  set_kafka_log(-1);
+  EXPECT_EQ(leader_after_both_start(30), -1);
+  start(3, 40, LogIntegrity::unverified);
+  EXPECT_EQ(leader(), 3);
+}
+
+TEST_F(KafkaReplicaTest, AfterACrashOfTheWholeIsrItWaitsForASecondLog) {
+  fail_together();
+  set_kafka_log(30);
+  start(2);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  start(1, 40, LogIntegrity::unverified);
+  time_out();
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(KafkaReplicaTest, AWipedDiskIsNoSecondLog) {
+  fail_together();
+  set_kafka_log(0);
+  EXPECT_EQ(leader_after_both_start(30), -1);
+}
+
+TEST_F(KafkaReplicaTest, AsTheLastInSyncReplicaItNeedsNoSecondLog) {
+  fail({3, 1, 2});
+  set_kafka_log(40);
+  EXPECT_EQ(leader_after_both_start(30), 2);
+}
+
+TEST_F(KafkaReplicaTest, AsTheLastInSyncReplicaItLosesToALogThatContainsItsOwn) {
+  fail({3, 1, 2});
+  set_kafka_log(30);
+  EXPECT_EQ(leader_after_both_start(40), 1);
+}
+
+TEST_F(KafkaReplicaTest, WithoutLeaderEpochsItDoesNotLoseToALongerLog) {
+  fail({3, 1, 2});
+  set_kafka_log(30).last_epoch = LeaderEpoch();
+  EXPECT_EQ(leader_after_both_start(40), 2);
+}
+
+TEST_F(KafkaReplicaTest, InTheIsrItWinsIfItHasKeptRunning) {
+  fail_together();
+  set_kafka_log(30).may_grow = true;
+  EXPECT_EQ(leader_after_both_start(40), 2);
+  EXPECT_EQ(states.at(tp_).isr, Replicas{BrokerId(2)});
+}
+
+TEST_F(KafkaReplicaTest, AnUncleanElectionByConfigWaitsForTheProbe) {
+  fail({2, 3, 1});
+  unclean_topics = {"t"};
+  finishes_probes = false;
+  set_kafka_log(40);
+  EXPECT_EQ(leader_after_both_start(30), -1);
+  finish_probe(40);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(KafkaReplicaTest, AfterARestoreItIsComparedOnceItHasRestarted) {
+  restore();
+  set_kafka_log(40).may_grow = true;
+  EXPECT_EQ(leader_after_both_start(30), -1);
+  fail({2});
+  set_kafka_log(40);
+  start(2);
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(KafkaReplicaTest, AnUncleanElectionAfterARestoreKeepsItsTailDespiteRetention) {
+  restore();
+  set_kafka_log(40).start = Offset(5);
+  logs.at({BrokerId(3), tp_}).high_watermark = Offset(10);
+  elect(ControllerEpoch(4));
+  EXPECT_EQ(leader_after_both_start(30), -1);
+  handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(KafkaReplicaTest, AfterARestoreItDoesNotLeadIfRetentionHasTakenMostOfItsLog) {
+  restore();
+  set_kafka_log(31).start = Offset(25);
+  EXPECT_EQ(leader_after_both_start(30), -1);
+  handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(KafkaReplicaTest, AWipedLastInSyncReplicaLosesToOtherKafkaReplicas) {
+  with_eligibility = {BrokerId(4)};
+  fail({3, 1, 2});
+  for (const int32_t id : {1, 3, 2}) {
+    set_log(id, id == 2 ? 0 : 10 * id, LogIntegrity::unknown).is_probed = true;
+    start(id);
+  }
+  EXPECT_EQ(leader(), 3);
+}
+
 TEST_F(EligibleReplicasTest, ARestoredZookeeperEndsTheEligibility) {
   fail({3, 2, 1});
   set_log(2, 100).newest_epoch = LeaderEpoch(40);

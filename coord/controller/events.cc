@@ -35,6 +35,9 @@ void print(std::ostream& out,
 void print(std::ostream& out, const std::pair<const TopicPartition, ReplicaAnswer>& entry) {
   out << entry.first << " " << name(entry.second.error);
 }
+void print(std::ostream& out, const std::pair<const TopicPartition, ReplicaLog>& entry) {
+  out << entry.first << " ends at " << entry.second.end;
+}
 
 // "a, b, c and 7 more"
 template <class Items>
@@ -115,6 +118,10 @@ struct Describer {
   }
   void operator()(const LeaderAndIsrAnswered& event) const {
     out << "LeaderAndIsrAnswered: broker " << event.broker << "@" << event.broker_epoch << ", "
+        << listed(event.partitions);
+  }
+  void operator()(const LogsProbed& event) const {
+    out << "LogsProbed: broker " << event.broker << "@" << event.broker_epoch << ", "
         << listed(event.partitions);
   }
   void operator()(const StopReplicaAnswered& event) const {

@@ -244,9 +244,10 @@ struct ReplicaAnswer {
                 StoreAccess its_store = StoreAccess::unknown)
       : error(its_error), log(std::move(its_log)), space(its_space), store(its_store) {}
   ErrorCode error;
-  ReplicaLog log;     // only in LeaderAndIsr responses, and not from Apache Kafka brokers
-  SpaceLevel space;   // the same
-  StoreAccess store;  // the same
+  ReplicaLog log;            // only in LeaderAndIsr responses, and not from Apache Kafka brokers
+  SpaceLevel space;          // the same
+  StoreAccess store;         // the same
+  bool needs_probe = false;  // If an election needs the log, LogsProbed will describe it.
 };
 using ReplicaAnswers = std::map<TopicPartition, ReplicaAnswer>;
 
@@ -255,6 +256,12 @@ struct LeaderAndIsrAnswered {
   BrokerEpoch broker_epoch;  // the epoch that the request was sent to
   ReplicaAnswers partitions;
   bool may_postpone_metadata = false;  // as in AlterPartitionRequested
+};
+
+struct LogsProbed {
+  BrokerId broker;
+  BrokerEpoch broker_epoch;
+  std::map<TopicPartition, ReplicaLog> partitions;
 };
 
 struct StopReplicaAnswered {
@@ -305,7 +312,7 @@ using ControllerEvent =
                  ReassignmentZnodeChanged, UncleanElectionEnabled, LogDirsFailed,
                  MaintenanceChanged, RetiredBrokersChanged, SuspicionsChanged,
                  ControlledShutdownRequested, AlterPartitionRequested, ReassignmentsRequested,
-                 ElectionsRequested, LeaderAndIsrAnswered, StopReplicaAnswered,
+                 ElectionsRequested, LeaderAndIsrAnswered, LogsProbed, StopReplicaAnswered,
                  LeaderImbalanceCheckDue, LogInquiryHalfOver, PostponedMetadataDue,
                  MetadataOutdated, UncleanElectionsAllowed, WritesFinished>;
 

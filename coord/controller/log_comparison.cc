@@ -24,6 +24,11 @@ bool branches_off(const ReplicaLog& later, const ReplicaLog& log) {
          std::prev(after)->second != log.last_epoch;
 }
 
+// Kafka has no leader epochs for records of the message formats 0 and 1.
+bool has_records_without_epochs(const ReplicaLog& log) {
+  return log.is_probed && log.last_epoch.value < 0 && log.start < log.end;
+}
+
 }  // namespace
 
 LogComparison::LogComparison(const LeaderAndIsr& state, const Replicas& replicas,
@@ -56,6 +61,9 @@ LogComparison::LogComparison(const LeaderAndIsr& state, const Replicas& replicas
 
 bool LogComparison::may_be_outdated(BrokerId id) const {
   if (contains(holders_, id)) return false;
+  if (best_holder_ != nullptr && best_holder_->end.value > 0 &&
+      (has_records_without_epochs(*best_holder_) || has_records_without_epochs(logs_.at(id))))
+    return true;
   const LeaderEpoch epoch = end_epoch(logs_.at(id));
   if (epoch.value >= 0 && best_holder_ != nullptr) return epoch < end_epoch(*best_holder_);
   if (epoch.value >= 0)
@@ -90,13 +98,20 @@ bool LogComparison::has_intact_holder() const {
 bool LogComparison::has_trusted_holder() const {
   return has_intact_holder() ||
          std::ranges::any_of(intersection(state_.isr, responders_), [&](BrokerId id) {
-           return logs_.at(id).integrity == LogIntegrity::unknown;
+           const ReplicaLog& log = logs_.at(id);
+           if (log.integrity != LogIntegrity::unknown) return false;
+           if (!log.is_probed || log.may_grow) return true;
+           // A clean shutdown leaves one holder. If there are more, Kafka has probably crashed.
+           return log.end.value >= 0 ? holders_.size() == 1 : best_holder_ == nullptr;
          });
 }
 
 bool LogComparison::is_conclusive() const {
   if (has_trusted_holder()) return true;
-  if (responders_.size() == replicas_.size()) return !may_reuse_offsets();
+  Replicas known = responders_;
+  std::erase_if(known,
+                [&](BrokerId id) { return logs_.at(id).is_probed && logs_.at(id).end.value < 0; });
+  if (known.size() == replicas_.size()) return !may_reuse_offsets();
   int32_t compared = 0;
   int32_t needed = 0;  // stays 0 if the holders are of earlier releases, which do not report it
   for (const BrokerId id : intersection(holders_, responders_)) {
@@ -109,7 +124,7 @@ bool LogComparison::is_conclusive() const {
   if (needed > 0 && candidates_.size() > 1)
     needed = std::max({needed, 2, state_.eligibility.min_isr});
   return (needed > 0 && compared >= needed) ||
-         (compared > 0 && difference(candidates_, responders_).empty());
+         (compared > 0 && difference(candidates_, known).empty());
 }
 
 std::optional<BrokerId> LogComparison::longest_of(const Replicas& replicas) const {
@@ -130,6 +145,9 @@ std::optional<BrokerId> LogComparison::winner() const {
   const std::optional<BrokerId> best = longest_of(candidates_);
   const bool is_usable =
       best && (best_holder_ != nullptr || logs_.at(*best).integrity != LogIntegrity::recreated);
+  // A Kafka broker that has kept running has lost nothing.
+  for (const BrokerId id : unmeasured_of(state_.isr))
+    if (logs_.at(id).may_grow && !has_intact_holder()) return id;
   if (const Replicas in_sync = unmeasured_of(state_.isr);
       !in_sync.empty() && !(is_usable && (contains(state_.isr, *best) || has_intact_holder())))
     return in_sync.front();

@@ -21,7 +21,8 @@ class LogComparison {
   // The online replicas that have responded, in the order of the assignment.
   const Replicas& responders() const { return responders_; }
   bool has_intact_holder() const;
-  // Also true for an ISR member that cannot report its integrity, which Kafka would elect.
+  // Also true for an ISR member that cannot report its integrity, which Kafka would elect, unless
+  // it is a Kafka broker that may have crashed together with other holders.
   bool has_trusted_holder() const;
   // True if no absent replica is needed: winner() has every committed record, provided that fewer
   // than min.insync.replicas replicas have lost data.
@@ -39,7 +40,7 @@ class LogComparison {
   // ends after the winner's is older.
   bool may_reuse_offsets() const;
   std::optional<BrokerId> longest_of(const Replicas& replicas) const;
-  // The responders among `replicas` that do not report a log end offset, as Apache Kafka.
+  // The responders among `replicas` whose log end offset is unknown.
   Replicas unmeasured_of(const Replicas& replicas) const;
 
   const LeaderAndIsr& state_;

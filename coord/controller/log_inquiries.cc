@@ -20,6 +20,21 @@ LeaderAndIsr above_all_records(LeaderAndIsr elected, const ReplicaLogs& logs) {
   return elected;
 }
 
+void interpret_probes(const Replicas& isr, ReplicaLogs& logs) {
+  const bool may_have_records =
+      std::ranges::any_of(logs, [](const auto& each) { return each.second.end.value != 0; });
+  for (auto& [id, log] : logs) {
+    if (!log.is_probed) continue;
+    if (log.may_grow && contains(isr, id)) {
+      // Kafka goes on leading when it loses its session, so it may commit records beyond this end.
+      log = {};
+      log.is_probed = log.may_grow = true;
+    } else if (log.end.value == 0 && may_have_records) {
+      log.integrity = LogIntegrity::recreated;  // Kafka silently creates a missing log.
+    }
+  }
+}
+
 }  // namespace
 
 const LogInquiry* LogInquiries::find(const TopicPartition& tp) const {
@@ -65,10 +80,11 @@ bool LogInquiries::is_contested(const TopicPartition& tp) const {
 }
 
 bool LogInquiries::can_compare(const TopicPartition& tp) const {
-  const Replicas& replicas = picture_.partition(tp)->assignment.replicas;
-  return replicas.size() > 1 && std::ranges::any_of(replicas, [&](BrokerId id) {
-           return picture_.is_online(id, tp) && picture_.broker(id)->has_eligibility;
-         });
+  const PartitionPicture& partition = *picture_.partition(tp);
+  const Replicas online = picture_.online(tp, partition);
+  if (online.size() != 1) return !online.empty();
+  return partition.assignment.replicas.size() > 1 &&
+         picture_.broker(online.front())->has_eligibility;
 }
 
 ErrorCode LogInquiries::check_epoch_request(BrokerId leader, const TopicPartition& tp,
@@ -108,7 +124,7 @@ bool LogInquiries::update(const TopicPartition& tp) {
     for (const BrokerId id : online)
       if (inquiry.seen.insert(id).second) inquiry.is_half_over = inquiry.is_overdue = false;
   }
-  const bool is_stuck = can_compare(tp) && progress(tp) == Progress::needs_unclean;
+  const bool is_stuck = progress(tp) == Progress::needs_unclean;
   outbox_.publish_logs(tp, is_stuck ? ranked_logs(tp) : std::vector<ReportedLog>());
   return false;
 }
@@ -137,8 +153,8 @@ std::vector<ReportedLog> LogInquiries::ranked_logs(const TopicPartition& tp) con
 
 bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log) {
   if (responders_) responders_->insert(broker);
-  // Apache Kafka answers without a word about its log, which may have later epochs.
-  if (log.newest_epoch.value >= 0 || log.integrity != LogIntegrity::unknown)
+  // Apache Kafka's logs may have later epochs. Only those without a leader are probed.
+  if (!log.is_probed && (log.newest_epoch.value >= 0 || log.integrity != LogIntegrity::unknown))
     reporters_.insert(broker);
   const PartitionPicture& partition = *picture_.partition(tp);
   if (!partition.state || picture_.is_deleting(tp.topic) || picture_.is_unreadable(tp))
@@ -150,15 +166,26 @@ bool LogInquiries::on_log(BrokerId broker, const TopicPartition& tp, const Repli
   const auto inquiry = inquiries_.find(tp);
   if (inquiry == inquiries_.end()) return false;
   // The response is to an earlier request, and the log may have grown since.
-  if (!inquiry->second.is_restored && log.integrity != LogIntegrity::unknown &&
+  if ((log.is_probed || (!inquiry->second.is_restored && log.integrity != LogIntegrity::unknown)) &&
       log.newest_epoch < partition.state->leader_epoch)
     return false;
   // This response to an earlier request lacks the leader epochs.
   if (inquiry->second.is_restored && picture_.broker(broker)->has_generations &&
       log.end.value >= 0 && log.start.value < 0)
     return true;
-  inquiry->second.logs[broker] = log;
+  ReplicaLogs& logs = inquiry->second.logs;
+  if (log.is_probed && log.end.value < 0)
+    logs.try_emplace(broker, log);
+  else
+    logs[broker] = log;
+  if (!inquiry->second.is_restored) interpret_probes(partition.state->isr, logs);
   return true;
+}
+
+void LogInquiries::on_unreported_log(BrokerId broker, const TopicPartition& tp) {
+  if (responders_) responders_->insert(broker);
+  if (const auto inquiry = inquiries_.find(tp); inquiry != inquiries_.end())
+    inquiry->second.probed.insert(broker);
 }
 
 void LogInquiries::on_brokers_failed(const std::set<BrokerId>& brokers) {
@@ -213,9 +240,11 @@ LogInquiries::Progress LogInquiries::progress(const TopicPartition& tp) const {
   const auto is_awaited = [&](BrokerId id) {
     if (inquiry.logs.contains(id)) return false;
     // A broker with many partitions needs longer than the timeout for its first response.
-    if (picture_.is_online(id, tp))
-      return !inquiry.is_overdue || (quokka::contains(logs.holders(), id) &&
-                                     !logs.has_intact_holder() && !inquiry.is_forced);
+    if (picture_.is_online(id, tp)) {
+      const bool is_needed = quokka::contains(logs.holders(), id) ||
+                             (inquiry.probed.contains(id) && !logs.is_conclusive());
+      return !inquiry.is_overdue || (is_needed && !logs.has_intact_holder() && !inquiry.is_forced);
+    }
     if (inquiry.is_overdue || inquiry.is_forced || !has_holder) return false;
     // An ISR member may have acks=1 records that even an intact holder lacks.
     return quokka::contains(partition.state->isr, id) || !logs.has_trusted_holder();

@@ -1,6 +1,7 @@
 // Elects leaders by comparing the replicas' logs when the state in ZooKeeper does not show which
 // replica has all committed records. During such an inquiry, the replicas report their log end
-// offsets in their LeaderAndIsr responses. An inquiry starts in two cases:
+// offsets in their LeaderAndIsr responses, and LogProber asks Kafka brokers for theirs. An inquiry
+// starts in two cases:
 //
 // - The partition has no leader, because its whole ISR has failed, and a replica is live. The
 //   controller waits a few seconds for offline replicas. LogComparison then names the leader, and
@@ -32,10 +33,11 @@ struct LogInquiry {
   ReplicaLogs logs;  // the logs of the replicas that have responded
   // True if the state in ZooKeeper is stale, false if all in-sync replicas failed.
   bool is_restored = false;
-  bool is_half_over = false;  // half of the waiting time has passed
-  bool is_overdue = false;    // the wait for offline replicas has timed out
-  bool is_forced = false;     // an operator has requested an unclean election
-  std::set<BrokerId> seen{};  // the replicas that have been online during the inquiry
+  bool is_half_over = false;    // half of the waiting time has passed
+  bool is_overdue = false;      // the wait for offline replicas has timed out
+  bool is_forced = false;       // an operator has requested an unclean election
+  std::set<BrokerId> seen{};    // the replicas that have been online during the inquiry
+  std::set<BrokerId> probed{};  // the replicas whose probe has begun
 };
 
 class LogInquiries {
@@ -50,7 +52,7 @@ class LogInquiries {
   // True if a live member of the ISR or ELR is not trusted yet, or the stored ISR is stale. Other
   // elections and reassignments rely on the ISR, so they must not run then.
   bool is_contested(const TopicPartition& tp) const;
-  // True if a live replica is of a release that reports the integrity of its log.
+  // True if several replicas are live, or one of a release that reports the integrity of its log.
   bool can_compare(const TopicPartition& tp) const;
 
   // Checks a leader's request for a higher leader epoch. The leader has found that epoch outside
@@ -85,6 +87,8 @@ class LogInquiries {
   // Handles a replica's response. Begins an inquiry if the replica knows a newer leader epoch than
   // ZooKeeper. Returns true if the partition must be decided again.
   bool on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log);
+  // Handles a response of Kafka. If there is an inquiry, on_log() follows with the probed log.
+  void on_unreported_log(BrokerId broker, const TopicPartition& tp);
   void on_brokers_failed(const std::set<BrokerId>& brokers);
   // Must be called twice per timeout for offline ISR members. Returns the partitions whose wait has
   // timed out.

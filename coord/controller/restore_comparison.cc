@@ -38,13 +38,16 @@ RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& 
   // followers set aside the tail that their leader lacks, but not the head.
   const auto lacks_head_of = [&](BrokerId id, BrokerId other) {
     const ReplicaLog& log = logs.at(other);
-    return !ahead.contains(id) && ahead.contains(other) &&
-           log.start < std::min(log.end, logs.at(id).start);
+    // Kafka applies that retention in any case.
+    const bool may_have_deleted =
+        logs.at(id).is_probed ? !log.is_probed : !ahead.contains(id) && ahead.contains(other);
+    return may_have_deleted && log.start < std::min(log.end, logs.at(id).start);
   };
   // A log that ends before its leader's begins is set aside as a whole, so an unclean election can
   // take the one with more records.
   const auto outweighs = [&](BrokerId id, BrokerId other) {
     const ReplicaLog &own = logs.at(id), &log = logs.at(other);
+    if (own.is_probed) return log.end - log.start < own.end - own.start;
     return log.end < own.start && log.end - log.start < own.end - own.start;
   };
   fallback_ = measured_;
@@ -53,9 +56,21 @@ RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& 
     std::erase_if(fallback_,
                   [&](BrokerId id) { return lacks_head_of(id, other) && !outweighs(id, other); });
   }
+  // Kafka would delete its tail, and its stored high watermark can be far behind.
+  for (const BrokerId kafka : Replicas(fallback_))
+    std::erase_if(fallback_, [&](BrokerId id) {
+      const ReplicaLog &part = logs.at(id), &whole = logs.at(kafka);
+      return whole.is_probed && part.end < whole.end && is_prefix(part, whole) &&
+             !contains(complete_, id);
+    });
 }
 
 bool RestoreComparison::is_conclusive() const {
+  const auto is_unknown = [&](BrokerId id) {
+    const ReplicaLog& log = logs_.at(id);
+    return log.may_grow || (log.is_probed && log.end.value < 0);
+  };
+  if (responders_.size() > 1 && std::ranges::any_of(responders_, is_unknown)) return false;
   return measured_.empty() || (measured_ == responders_ && !complete_.empty());
 }
 
@@ -65,7 +80,9 @@ std::optional<LeaderAndIsr> RestoreComparison::elect(const LeaderAndIsr& state) 
     const ReplicaLog& log = logs_.at(id);
     return std::tuple(log.high_watermark, log.last_epoch, log.end);
   };
-  const auto start = [&](BrokerId id) { return logs_.at(id).start; };
+  const auto start = [&](BrokerId id) {
+    return std::pair(logs_.at(id).start, logs_.at(id).is_probed);
+  };
   LeaderAndIsr next = state;
   next.leader = complete_.empty() ? *std::ranges::max_element(fallback_, {}, committed)
                                   : *std::ranges::min_element(complete_, {}, start);

@@ -18,7 +18,7 @@ class RestoreComparison {
   RestoreComparison(const Replicas& online, const ReplicaLogs& logs,
                     const std::set<BrokerId>& ahead);
 
-  // False if the logs have diverged, or if one of them is Kafka's and cannot be compared.
+  // False if the logs have diverged, or if one of Kafka's is unknown or may still grow.
   bool is_conclusive() const;
   // If the logs have diverged, that with the highest high watermark leads. If no replica reports
   // its log, the first live member of the ISR does.

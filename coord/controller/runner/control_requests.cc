@@ -1,26 +1,14 @@
 #include "coord/controller/runner/control_requests.h"
 
-#include "protocol/base/check.h"
 #include "protocol/messages/leader_and_isr.h"
 #include "protocol/messages/stop_replica.h"
 #include "protocol/messages/update_metadata.h"
 #include "protocol/wire/reader.h"
-#include "protocol/wire/writer.h"
 
 namespace quokka {
 namespace {
 
 constexpr int16_t kFirstOfRecoveryState = 6;  // LeaderAndIsr
-
-template <class M>
-std::string encoded(const M& message, int16_t version) {
-  auto bytes = encode(message, version);
-  QUOKKA_CHECK(bytes.ok(), bytes.error().message);
-  std::string text;
-  text.reserve(bytes->size());
-  for (const Encoded::Chunk& chunk : bytes->chunks()) text += text_of(chunk.bytes);
-  return text;
-}
 
 // update_metadata := controller_id:int32 [is_kraft:int8] controller_epoch:int32 broker_epoch:int64 ...: only the broker epoch is the receiver's own. Version 8
 // brought is_kraft.
@@ -77,7 +65,7 @@ std::string update_metadata(const MetadataSend& send, int16_t version) {
     topics[i].partition_states = partitions[i];
   }
   message.topic_states = topics;
-  if (send.omits_brokers) return encoded(message, version);
+  if (send.omits_brokers) return control_request(message, version).head;
 
   std::vector<std::vector<Message::UpdateMetadataBroker::UpdateMetadataEndpoint>> endpoints(update.brokers.size());
   std::vector<Message::UpdateMetadataBroker> brokers(update.brokers.size());
@@ -92,7 +80,7 @@ std::string update_metadata(const MetadataSend& send, int16_t version) {
     brokers[i].rack = broker.rack ? std::optional<std::string_view>(*broker.rack) : std::nullopt;
   }
   message.live_brokers = brokers;
-  return encoded(message, version);
+  return control_request(message, version).head;
 }
 
 std::vector<AddressedRequest> requests(const MetadataSend& send, int16_t version) {
@@ -154,7 +142,7 @@ AddressedRequest request(const LeaderAndIsrSend& send, BrokerId controller, cons
   message.live_leaders = leaders;
   message.term = term.term;
   message.term_count = term.count;
-  return {send.to, send.to_epoch, ControlRequest{kLeaderAndIsrKey, version, encoded(message, version), nullptr}};
+  return {send.to, send.to_epoch, control_request(message, version)};
 }
 
 AddressedRequest request(const StopReplicaSend& send, BrokerId controller, ControllerEpoch epoch, const Picture& picture, const InterBrokerVersions& versions) {
@@ -186,7 +174,7 @@ AddressedRequest request(const StopReplicaSend& send, BrokerId controller, Contr
     topics[i].partition_states = partitions[i];
   }
   message.topic_states = topics;
-  return {send.to, send.to_epoch, ControlRequest{kStopReplicaKey, version, encoded(message, version), nullptr}};
+  return {send.to, send.to_epoch, control_request(message, version)};
 }
 
 ReplicaLog reported_log(const LeaderAndIsrResponse::LeaderAndIsrPartitionError& partition) {

@@ -10,9 +10,21 @@
 #include "coord/controller/events.h"
 #include "coord/controller/peers.h"
 #include "coord/controller/picture.h"
+#include "protocol/base/check.h"
 #include "protocol/messages/inter_broker_versions.h"
+#include "protocol/wire/writer.h"
 
 namespace quokka {
+
+template <class Message>
+ControlRequest control_request(const Message& message, int16_t version) {
+  auto bytes = encode(message, version);
+  QUOKKA_CHECK(bytes.ok(), bytes.error().message);
+  ControlRequest request{static_cast<int16_t>(Message::kApiKey), version, {}, nullptr};
+  request.head.reserve(bytes->size());
+  for (const Encoded::Chunk& chunk : bytes->chunks()) request.head += text_of(chunk.bytes);
+  return request;
+}
 
 struct AddressedRequest {
   BrokerId to;

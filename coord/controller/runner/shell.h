@@ -14,6 +14,7 @@
 #include "coord/controller/core.h"
 #include "coord/controller/runner/fenced_writes.h"
 #include "coord/controller/runner.h"
+#include "coord/controller/runner/log_prober.h"
 #include "coord/controller/runner/metadata_deltas.h"
 #include "coord/controller/runner/propagation_waits.h"
 #include "coord/controller/runner/topic_waits.h"
@@ -182,6 +183,10 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void record_brokers_and_write(const Effects& effects);
   static void add_unrecorded_restarts(ControllerElected& elected, const ZnodeData& record);
 
+  // ---- The logs of Kafka brokers (probed_logs.cc)
+  const LeaderAndIsr* state_awaiting_log(BrokerId broker, const TopicPartition& tp) const;
+  void probe_unreported_logs(BrokerId broker, BrokerEpoch epoch, ReplicaAnswers& answers);
+
   // ---- The stamp of this term (term_stamps.cc)
   bool needs_term_stamp(const Effects& effects) const;
   void raise_term_stamp(Task then);
@@ -234,6 +239,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::shared_ptr<ClusterReader> reader_;
   std::unique_ptr<ControllerCore> core_;  // null until everything is read
   std::optional<MetadataDeltas> deltas_;  // exists while core_ does
+  std::map<std::pair<BrokerId, BrokerEpoch>, LogProber> probers_;  // empty without core_
   std::optional<ControllerCounts> counts_;  // as counted since the last event ended
   size_t unclean_leader_elections_ = 0;     // of earlier terms
   znodes::KnownBrokers recorded_brokers_;

@@ -283,6 +283,7 @@ void ControllerRunner::Shell::resign(const char* why) {
   if (core_) unclean_leader_elections_ += core_->counts().unclean_leader_elections;
   core_.reset();
   deltas_.reset();
+  probers_.clear();
   counts_.reset();
   brokers_since_.reset();
   moved_ = {};

@@ -340,7 +340,7 @@ void ControllerRunner::Shell::log_inquiries() {
     if (partition == nullptr || !partition->state) continue;
     ++(inquiry.is_restored ? older : failed);
     for (BrokerId id : partition->assignment.replicas)
-      if (!inquiry.logs.contains(id)) awaited.insert(id);
+      if (!inquiry.logs.contains(id) || (!inquiry.is_restored && inquiry.logs.at(id).end.value < 0)) awaited.insert(id);
   }
   if (older > 0)
     for (const BrokerId id : core_->awaited_brokers()) awaited.insert(id);
@@ -409,6 +409,9 @@ void ControllerRunner::Shell::set_peers(const std::vector<LiveBroker>& brokers) 
     peers.push_back({broker.view.id, broker.epoch, endpoint->host, endpoint->port, endpoint->security_protocol, control_plane != nullptr});
     if (may_fall_back(control_plane, inter_broker)) peers.back().fallback = *inter_broker;
   }
+  std::erase_if(probers_, [&](const auto& each) {
+    return std::ranges::none_of(peers, [&](const PeerAddress& peer) { return each.first == std::pair(peer.id, peer.epoch); });
+  });
   ports_.peers.set_brokers(peers);
   propagation_.set_brokers(peers);
 }
@@ -449,6 +452,7 @@ void ControllerRunner::Shell::on_answer(BrokerId from, BrokerEpoch from_epoch, i
   if (api_key == kLeaderAndIsrKey) {
     // The core learns of every response, because metadata may be waiting for it.
     if (answer.error != ErrorCode::NONE) answer.partitions.clear();
+    probe_unreported_logs(from, from_epoch, answer.partitions);
     return post(LeaderAndIsrAnswered{from, from_epoch, std::move(answer.partitions), true});
   }
   if (answer.partitions.empty()) {

@@ -45,6 +45,7 @@ class CoreHarness {
   std::set<BrokerId> with_eligibility;  // the other brokers are Apache Kafka or earlier releases
   // Brokers answer where the logs of partitions without leader end, as these say; -1 if they do not.
   bool answers_where_logs_end = true;
+  bool finishes_probes = true;
   std::map<std::pair<BrokerId, TopicPartition>, ReplicaLog> logs;
 
   // ---- What was done
@@ -145,14 +146,18 @@ class CoreHarness {
  private:
   void answer_where_logs_end(const LeaderAndIsrSend& send) {
     ReplicaAnswers answers;
+    LogsProbed probed{send.to, send.to_epoch, {}};
     for (const auto& topic : send.topics)
       for (const auto& partition : topic.partitions) {
         if (partition.state.leader.value >= 0) continue;
         ReplicaLog log = logs[{send.to, {topic.name, partition.index}}];
-        if (with_eligibility.contains(send.to)) log.newest_epoch = std::max(log.newest_epoch, partition.state.leader_epoch);
-        answers[{topic.name, partition.index}] = {ErrorCode::NONE, log};
+        if (with_eligibility.contains(send.to) || log.is_probed) log.newest_epoch = std::max(log.newest_epoch, partition.state.leader_epoch);
+        answers[{topic.name, partition.index}] = {ErrorCode::NONE, log.is_probed ? ReplicaLog() : log};
+        answers[{topic.name, partition.index}].needs_probe = log.is_probed;
+        if (log.is_probed && finishes_probes) probed.partitions[{topic.name, partition.index}] = log;
       }
     handle(LeaderAndIsrAnswered{send.to, send.to_epoch, answers});
+    if (!probed.partitions.empty()) handle(probed);
   }
 
   // True when the step is not taken any more.

@@ -225,6 +225,9 @@ TEST_F(PreflightTest, FindsPluginsAndMissingFeaturesOfEveryBroker) {
               ElementsAre("error kraft-migration: broker 2", "error plugin: broker 3",
                           "error tiered-storage: broker 2", "error tiered-storage: topic orders",
                           "warning no-effect: broker 1", "warning no-effect: broker 3"));
+  EXPECT_TRUE(std::ranges::any_of(assessed().problems, [](const Problem& each) {
+    return each.advice.ends_with("grant it Read on all topics.");
+  }));
 }
 
 TEST_F(PreflightTest, TieredStorageBlocksTheWayBackUntilItsKeysAreGone) {

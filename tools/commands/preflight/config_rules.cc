@@ -125,6 +125,12 @@ void check_config_for_quokka(const std::string& name, std::string_view value, bo
     problems.push_back(error("protocol-version", subject,
                              config() + " names a preliminary version of 2.8.",
                              "Set it to 2.8, and restart the brokers one at a time."));
+  if (name == "authorizer.class.name")
+    problems.push_back(notice(
+        "config", subject,
+        "After an outage, Quokka's controller reads where the logs of Kafka brokers end. If an ACL "
+        "denies that, partitions can stay offline.",
+        "Unless the brokers' user is in super.users, grant it Read on all topics."));
   const bool has_reporter = (name == "metric.reporters" || name == "kafka.metrics.reporters") &&
                             value != "org.apache.kafka.common.metrics.JmxReporter";
   if (has_reporter)

@@ -19,6 +19,7 @@
 #include "coord/znodes/topic.h"
 #include "protocol/base/testing/manual_loop.h"
 #include "protocol/messages/leader_and_isr.h"
+#include "protocol/messages/list_offsets.h"
 #include "protocol/messages/stop_replica.h"
 #include "protocol/messages/update_metadata.h"
 #include "protocol/wire/reader.h"
@@ -217,6 +218,8 @@ inline bool is_stale(RunnerCluster::Node& node, ControllerEpoch epoch) {
 inline std::string RunnerCluster::receive(BrokerId from, BrokerId to, const ControlRequest& request) {
   auto found = nodes.find(to.value);
   if (found == nodes.end() || !found->second->answers) return "";
+  // These brokers have no logs, so each probe fails.
+  if (request.api_key == static_cast<int16_t>(ApiKey::LIST_OFFSETS)) return answer_bytes(ListOffsetsResponse(), request.version);
   Node& node = *found->second;
   const std::string bytes = request.head + (request.tail ? *request.tail : std::string());
   std::ostringstream line;
