@@ -129,9 +129,9 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
   if (!partition.offline_replicas.empty())
     problem.cause += " It lacks the log of " + brokers_text(partition.offline_replicas) + ".";
   problem.advice =
-      "Start all brokers. If one is lost for good, or if all are running but no log has the "
-      "records of all others, run kafka-leader-election.sh --bootstrap-server HOST:PORT "
-      "--election-type unclean --topic " +
+      "Start all brokers. Kafka and releases up to 0.4.0 need `quokka recover-metadata` first. If "
+      "a broker is lost for good, or if all are running but no log has the records of all others, "
+      "run kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type unclean --topic " +
       name.topic + " --partition " + std::to_string(name.partition.value) + ".";
   if (partition.offline_replicas == partition.replicas)
     problem.advice +=
@@ -145,9 +145,8 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
   if (std::ranges::count(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity) > 0)
     problem.advice +=
         " Beside Kafka brokers, such records are deleted instead. So first restart the Kafka "
-        "brokers "
-        "that have run during the restore, which may end the wait. Otherwise copy the partition's "
-        "directory on every broker before the election.";
+        "brokers that have run during the restore, which may end the wait. Otherwise copy the "
+        "partition's directory on every broker before the election.";
 }
 
 }  // namespace

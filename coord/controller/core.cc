@@ -116,14 +116,15 @@ void ControllerCore::mark_on(const std::set<BrokerId>& brokers) {
 }
 
 void ControllerCore::stop_brokers(const std::set<BrokerId>& gone) {
+  inquiries_.on_brokers_failed(gone);
   for (BrokerId id : gone) {
+    eligible_.on_broker_gone(id);
     picture_.remove_broker(id);
     full_disks_.forget_broker(id);
     maintenance_.store_reports().forget_broker(id);
     announce_to_.erase(id);
   }
   mark_on(gone);
-  inquiries_.on_brokers_failed(gone);
   deletions_.on_brokers_failed(gone);
   removed_replicas_.on_brokers_failed(gone);
 }

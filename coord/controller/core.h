@@ -84,6 +84,7 @@ class ControllerCore {
   const std::map<TopicPartition, LogInquiry>& inquiries() const { return inquiries_.all(); }
   // See LogInquiries::doubt_registrations(). It may be called at any time.
   void doubt_registrations(bool doubts) { inquiries_.doubt_registrations(doubts); }
+  const znodes::Generation& generation() const { return inquiries_.generation(); }
   Replicas awaited_brokers() const { return inquiries_.awaited_brokers(); }
   // If this is true, the runner must deliver LogInquiryHalfOver after half of the waiting time.
   bool has_inquiries_to_end() const { return inquiries_.has_any_to_end(); }

@@ -11,6 +11,19 @@ void EligibleReplicas::on_log(const std::string& topic, const ReplicaLog& log) {
   if (log.min_insync_replicas > 0) reported_[topic] = log.min_insync_replicas;
 }
 
+void EligibleReplicas::on_broker_gone(BrokerId id) {
+  vanished_.erase(id);
+  const LiveBroker* broker = picture_.broker(id);
+  if (broker != nullptr && !broker->has_eligibility && !picture_.is_shutting_down(id))
+    vanished_.insert(id);
+}
+
+bool EligibleReplicas::has_failed_without_elr(BrokerId leader, const TopicPartition& tp) const {
+  const LiveBroker* broker = picture_.broker(leader);
+  return broker == nullptr ? vanished_.contains(leader)
+                           : !broker->has_eligibility && !picture_.is_present(leader, tp);
+}
+
 // An estimate that is too high costs one more write, and one that is too low costs the ELR.
 int32_t EligibleReplicas::estimated_minimum(const std::string& topic,
                                             const Assignment& assignment) const {
@@ -63,6 +76,15 @@ Eligibility EligibleReplicas::after(const TopicPartition& tp, const LeaderAndIsr
   }
   if (copies > 2 && (!commits || !result.empty())) result.min_isr = copies;
   add_sharing(partition, next, asked, result);
+  // Kafka will not tell that it has lost records, and any follower may have fetched them.
+  if (next.leader.value < 0 && next.isr.size() == 1 && partition.assignment.replicas.size() > 1 &&
+      has_failed_without_elr(before.leader, tp)) {
+    result.last_known = difference(partition.assignment.replicas, next.isr);
+    std::erase_if(result.last_known, [&](BrokerId id) {
+      return contains(result.eligible, id) || has_older_log(picture_, id, tp);
+    });
+    result.shared_end = kSharedEndUnknown;
+  }
   return result;
 }
 
@@ -117,7 +139,7 @@ LeaderAndIsr after_foreign_controllers(LeaderAndIsr state, const Replicas& repli
   // Any follower may have fetched from a sole leader.
   if (state.isr.size() == 1 && facts.eligible.empty())
     facts.last_known = difference(replicas, state.isr);
-  facts.shared_end = Offset();
+  if (state.leader.value >= 0 || facts.shared_end != kSharedEndUnknown) facts.shared_end = Offset();
   // If the last foreign controller has written this ELR, it has also maintained it.
   if (!guard_on("E3") || state.controller_epoch.next() == own_controllers_since) return state;
   for (const BrokerId id : std::exchange(facts.eligible, {})) facts.last_known.push_back(id);

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -32,6 +33,8 @@ class EligibleReplicas {
 
   // Records the min.insync.replicas that a replica has reported.
   void on_log(const std::string& topic, const ReplicaLog& log);
+  // Must precede the removal of the broker from the picture.
+  void on_broker_gone(BrokerId id);
   void forget_topic(const std::string& topic) { reported_.erase(topic); }
 
   // Returns the eligibility that goes with `next`, the successor of the partition's current state.
@@ -47,6 +50,8 @@ class EligibleReplicas {
   bool has_report(const std::string& topic) const { return reported_.contains(topic); }
 
  private:
+  // True if this controller has seen a broker that keeps no ELR vanish or lose the replica's disk.
+  bool has_failed_without_elr(BrokerId leader, const TopicPartition& tp) const;
   // Sets `shared_end` and `receivers` in `result`, which has the other fields.
   void add_sharing(const PartitionPicture& partition, const LeaderAndIsr& next,
                    const AlterIsr& asked, Eligibility& result) const;
@@ -55,6 +60,7 @@ class EligibleReplicas {
   const LogInquiries& inquiries_;
   const ConfiguredMinimum configured_;
   std::map<std::string, int32_t> reported_;
+  std::set<BrokerId> vanished_;  // Their last registration ended without a controlled shutdown.
 };
 
 // Makes the cautious assumptions about a state from before `own_controllers_since`. Controllers of

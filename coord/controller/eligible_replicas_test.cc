@@ -369,6 +369,11 @@ class KafkaReplicaTest : public EligibleReplicasTest {
     std::erase_if(registered, [](const auto& each) { return each.first.value < 4; });
     handle(BrokersChanged{live_brokers()});
   }
+  void shut_down_as_last_in_sync() {
+    fail({3, 1});
+    handle(ControlledShutdownRequested{BrokerId(2), registered.at(BrokerId(2))});
+    fail({2});
+  }
   // With the end -1, the probe fails.
   ReplicaLog& set_kafka_log(int64_t end) {
     ReplicaLog& log = set_log(2, end, LogIntegrity::unknown);
@@ -437,22 +442,60 @@ TEST_F(KafkaReplicaTest, AWipedDiskIsNoSecondLog) {
   EXPECT_EQ(leader_after_both_start(30), -1);
 }
 
-TEST_F(KafkaReplicaTest, AsTheLastInSyncReplicaItNeedsNoSecondLog) {
-  fail({3, 1, 2});
+TEST_F(KafkaReplicaTest, AfterAControlledShutdownItNeedsNoAbsentReplica) {
+  shut_down_as_last_in_sync();
   set_kafka_log(40);
   EXPECT_EQ(leader_after_both_start(30), 2);
 }
 
-TEST_F(KafkaReplicaTest, AsTheLastInSyncReplicaItLosesToALogThatContainsItsOwn) {
-  fail({3, 1, 2});
+TEST_F(KafkaReplicaTest, AfterAControlledShutdownItLosesToALogThatContainsItsOwn) {
+  shut_down_as_last_in_sync();
   set_kafka_log(30);
   EXPECT_EQ(leader_after_both_start(40), 1);
 }
 
 TEST_F(KafkaReplicaTest, WithoutLeaderEpochsItDoesNotLoseToALongerLog) {
-  fail({3, 1, 2});
+  shut_down_as_last_in_sync();
   set_kafka_log(30).last_epoch = LeaderEpoch();
   EXPECT_EQ(leader_after_both_start(40), 2);
+}
+
+TEST_F(KafkaReplicaTest, AfterACrashAsTheLastInSyncReplicaItWaitsForTheOthers) {
+  fail({3, 1, 2});
+  elect(own_controllers_since = ControllerEpoch(4));  // after the term of a Kafka controller
+  set_kafka_log(30);
+  start(2);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  start(3, 20);
+  start(1, 40);
+  EXPECT_EQ(leader(), 1);
+}
+
+TEST_F(KafkaReplicaTest, AfterADiskFailureAsTheLastInSyncReplicaItWaitsForTheOthers) {
+  fail({3, 1});
+  const BrokerId id(2);
+  answers_where_logs_end = false;
+  handle(LeaderAndIsrAnswered{id, registered.at(id), {{tp_, ErrorCode::KAFKA_STORAGE_ERROR}}});
+  handle(ControlledShutdownRequested{id, registered.at(id)});
+  fail({2});
+  answers_where_logs_end = true;
+  set_kafka_log(0);
+  start(2);
+  time_out();
+  EXPECT_EQ(leader(), -1);
+}
+
+TEST_F(KafkaReplicaTest, AfterARestoreItIsAwaitedUntilTheToolHasScannedItsLogs) {
+  generation = {1, {BrokerId(2)}, {}, true, false};
+  restore();
+  set_kafka_log(40);
+  EXPECT_EQ(leader_after_both_start(30), -1);
+  generation.scanned = {BrokerId(2)};
+  elect(ControllerEpoch(4));
+  EXPECT_EQ(leader(), 2);
+  fail({2});
+  EXPECT_TRUE(core->awaited_brokers().empty());
 }
 
 TEST_F(KafkaReplicaTest, InTheIsrItWinsIfItHasKeptRunning) {

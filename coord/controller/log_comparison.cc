@@ -101,8 +101,8 @@ bool LogComparison::has_trusted_holder() const {
            const ReplicaLog& log = logs_.at(id);
            if (log.integrity != LogIntegrity::unknown) return false;
            if (!log.is_probed || log.may_grow) return true;
-           // A clean shutdown leaves one holder. If there are more, Kafka has probably crashed.
-           return log.end.value >= 0 ? holders_.size() == 1 : best_holder_ == nullptr;
+           // A controlled shutdown of Kafka leaves one holder, and no shared end.
+           return holders_.size() == 1 && state_.eligibility.shared_end.value < 0;
          });
 }
 

@@ -22,7 +22,7 @@ class LogComparison {
   const Replicas& responders() const { return responders_; }
   bool has_intact_holder() const;
   // Also true for an ISR member that cannot report its integrity, which Kafka would elect, unless
-  // it is a Kafka broker that may have crashed together with other holders.
+  // it is a Kafka broker that has restarted after a failure.
   bool has_trusted_holder() const;
   // True if no absent replica is needed: winner() has every committed record, provided that fewer
   // than min.insync.replicas replicas have lost data.

@@ -66,7 +66,8 @@ RestoreComparison LogInquiries::compare_restored(const TopicPartition& tp) const
 Replicas LogInquiries::awaited_brokers() const {
   Replicas brokers = generation_.is_confirmed ? Replicas() : generation_.awaited();
   std::erase_if(brokers, [&](BrokerId id) {
-    return picture_.broker(id) != nullptr && !picture_.broker(id)->has_generations;
+    return picture_.broker(id) != nullptr && !picture_.broker(id)->has_generations &&
+           generation_.scanned.contains(id);
   });
   return brokers;
 }
@@ -83,8 +84,11 @@ bool LogInquiries::can_compare(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   const Replicas online = picture_.online(tp, partition);
   if (online.size() != 1) return !online.empty();
+  const std::optional<LeaderAndIsr>& state = partition.state;
+  const bool was_seen_to_fail =
+      state && state->isr == online && state->eligibility.shared_end.value >= 0;
   return partition.assignment.replicas.size() > 1 &&
-         picture_.broker(online.front())->has_eligibility;
+         (picture_.broker(online.front())->has_eligibility || was_seen_to_fail);
 }
 
 ErrorCode LogInquiries::check_epoch_request(BrokerId leader, const TopicPartition& tp,
@@ -190,6 +194,9 @@ void LogInquiries::on_unreported_log(BrokerId broker, const TopicPartition& tp) 
 
 void LogInquiries::on_brokers_failed(const std::set<BrokerId>& brokers) {
   for (const BrokerId id : brokers) reporters_.erase(id);
+  // A scanned broker that has registered is not awaited again, even if it returns as Quokka.
+  for (const BrokerId id : difference(generation_.awaited(), awaited_brokers()))
+    generation_.reported.insert(id);
   for (auto& [tp, inquiry] : inquiries_)
     std::erase_if(inquiry.logs, [&](const auto& each) { return brokers.contains(each.first); });
 }

@@ -52,7 +52,7 @@ class LogInquiries {
   // True if a live member of the ISR or ELR is not trusted yet, or the stored ISR is stale. Other
   // elections and reassignments rely on the ISR, so they must not run then.
   bool is_contested(const TopicPartition& tp) const;
-  // True if several replicas are live, or one of a release that reports the integrity of its log.
+  // False if no replica is live, or only one about whose integrity nothing is known.
   bool can_compare(const TopicPartition& tp) const;
 
   // Checks a leader's request for a higher leader epoch. The leader has found that epoch outside
@@ -66,7 +66,7 @@ class LogInquiries {
   const znodes::Generation& generation() const { return generation_; }
   void set_generation(znodes::Generation generation) { generation_ = std::move(generation); }
   // These brokers may have replicas that ZooKeeper lacks. Each one ends this controller's term when
-  // it has added them, except for Kafka and earlier releases, which only have to register.
+  // it has added them, except for those in Generation::scanned that cannot do so.
   Replicas awaited_brokers() const;
 
   // This broker has only just connected to ZooKeeper. A registration may
@@ -89,6 +89,7 @@ class LogInquiries {
   bool on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log);
   // Handles a response of Kafka. If there is an inquiry, on_log() follows with the probed log.
   void on_unreported_log(BrokerId broker, const TopicPartition& tp);
+  // Must precede the removal of the brokers from the picture.
   void on_brokers_failed(const std::set<BrokerId>& brokers);
   // Must be called twice per timeout for offline ISR members. Returns the partitions whose wait has
   // timed out.

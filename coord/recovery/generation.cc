@@ -24,8 +24,10 @@ void set_generation_flag(ZookeeperSession& session, int32_t number, bool znodes:
     std::vector<ZkOp> ops;
     if (std::exchange(*stored.*flag, true)) return ops;
     ops.push_back(now[0].put(znodes::encode(*stored)));
-    // Only a new controller stops waiting for the brokers that the operator has given up.
-    if (stored->is_confirmed && !stored->awaited().empty() && now[1].exists)
+    // Only a new controller stops waiting for the brokers that the operator has given up, and
+    // reads the topic deletions that were requested while a scanned one was awaited.
+    if (stored->is_confirmed && !(stored->awaited().empty() && stored->scanned.empty()) &&
+        now[1].exists)
       ops.push_back(now[1].remove());
     return ops;
   };
@@ -75,6 +77,17 @@ void add_restored_state(const StoredZnode& parent, const StoredZnode& znode, Bro
 
 void mark_generation_applied(ZookeeperSession& session, int32_t generation) {
   set_generation_flag(session, generation, &znodes::Generation::is_applied, [](const Status&) {});
+}
+
+void report_scanned_broker(ZookeeperSession& session, BrokerId broker) {
+  const auto edit = [broker](const StoredZnodes& now) -> Result<std::vector<ZkOp>> {
+    Result<znodes::Generation> stored = znodes::parse_generation(now[0].data.value_or(""));
+    if (!stored) return stored.error();
+    if (!stored->scanned.contains(broker) || !stored->reported.insert(broker).second)
+      return std::vector<ZkOp>();
+    return std::vector{now[0].put(znodes::encode(*stored))};
+  };
+  edit_znodes(session, {std::string(znodes::kGeneration)}, edit, [](const Status&) {});
 }
 
 void hold_deletions(ZookeeperSession& session, int32_t lost, Function<void(Status)> done) {

@@ -11,6 +11,10 @@ namespace quokka {
 // the next controller only compares the logs once more.
 void mark_generation_applied(ZookeeperSession& session, int32_t generation);
 
+// Marks a broker that cannot report by itself as reported, if it is in Generation::scanned. If this
+// write is lost, the next change of the brokers or of the controller repeats it.
+void report_scanned_broker(ZookeeperSession& session, BrokerId broker);
+
 // Begins a generation above `lost`, unless one exists. It activates the DeletionHold but starts no
 // elections, because the caller knows only that a config was lost.
 void hold_deletions(ZookeeperSession& session, int32_t lost, Function<void(Status)> done);

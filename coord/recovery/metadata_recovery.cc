@@ -162,13 +162,16 @@ void MetadataRecovery::join_generation() {
     const bool is_in_time =
         generation.awaits(logs_.broker) || logs_.topics.empty() || !generation.is_applied;
     if (settings_.is_ahead && !(is_in_time && generation.number > stamp.generation)) {
-      if (generation.is_confirmed) generation.members = generation.ahead = {};
+      if (generation.is_confirmed) generation.members = generation.ahead = generation.scanned = {};
+      // A broker that has run since its scan may have more logs.
+      for (const BrokerId id : generation.reported) generation.scanned.erase(id);
       generation = {std::max(generation.number, stamp.generation) + 1,
                     generation.members,
                     {},
                     false,
                     false,
-                    generation.ahead};
+                    generation.ahead,
+                    generation.scanned};
     }
     if (generation.is_confirmed) return;
     generation.members.insert(stamp.peers.begin(), stamp.peers.end());
@@ -317,11 +320,11 @@ void MetadataRecovery::finish() {
                   "If the logs are the newer ones, run `deleteall /brokers/topics/TOPIC` in "
                   "zookeeper-shell.sh. Otherwise move these logs out of the log directories. "
                   "Then try again."});
-  if (!settings_.stamp) return done({});
   // Only a member counts, in case ZooKeeper was restored once more meanwhile.
   edit_generation(
       [this](znodes::Generation& generation) {
-        if (generation.members.contains(logs_.broker)) generation.reported.insert(logs_.broker);
+        if (generation.members.contains(logs_.broker))
+          (settings_.stamp ? generation.reported : generation.scanned).insert(logs_.broker);
       },
       std::move(done));
 }

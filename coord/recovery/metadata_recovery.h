@@ -48,7 +48,7 @@ class MetadataRecovery {
  public:
   struct Settings {
     // A running broker gives its stamp, and ends the cluster's wait for it. Without a stamp, the
-    // broker remains awaited, and an empty ZooKeeper gets the cluster id.
+    // broker remains awaited until it starts, and an empty ZooKeeper gets the cluster id.
     std::optional<MetadataStamp> stamp{};
     // False if ZooKeeper has the broker's latest stamp, and another broker has noticed the restore.
     bool is_ahead = true;

@@ -115,6 +115,21 @@ TEST_F(MetadataRecoveryTest, TheFirstBrokerBeginsAGenerationThatAwaitsItsPeers) 
   EXPECT_TRUE(await([&](auto done) { check_all_topics_known(session_, done); }));
 }
 
+TEST_F(MetadataRecoveryTest, AKafkaBrokerIsReportedOnlyAfterTheToolHasScannedItsLogs) {
+  const auto awaited_after_registration = [this] {
+    report_scanned_broker(session_, BrokerId(2));
+    loop_.run_ready();
+    return generation().awaited();
+  };
+  restore_backup();
+  ASSERT_TRUE(start(1));
+  EXPECT_EQ(awaited_after_registration(), std::vector{BrokerId(2)});
+  ASSERT_TRUE(recover(2));
+  stamp_.generation = 5;  // The scan also counts in the generation that this start begins.
+  ASSERT_TRUE(start(1));
+  EXPECT_TRUE(awaited_after_registration().empty());
+}
+
 TEST_F(MetadataRecoveryTest, AnUnknownBrokerOrAnotherRestoreBeginsTheNextGeneration) {
   restore_backup();
   ASSERT_TRUE(start(1));

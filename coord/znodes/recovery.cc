@@ -17,6 +17,7 @@ std::string encode(const Generation& generation) {
   JsonWriter json;
   json.open().field("version", 1).field("generation", generation.number);
   json.ids("members", generation.members).ids("reported", generation.reported);
+  if (!generation.scanned.empty()) json.ids("scanned", generation.scanned);
   json.ids("ahead", generation.ahead).field("applied", generation.is_applied ? 1 : 0);
   return json.field("confirmed", generation.is_confirmed ? 1 : 0).close().take();
 }
@@ -37,7 +38,8 @@ Result<Generation> parse_generation(std::string_view text) {
                         brokers("reported"),
                         reader.integer(root, "applied", 0, 1) == 1,
                         reader.integer(root, "confirmed", 0, 1) == 1,
-                        brokers("ahead")};
+                        brokers("ahead"),
+                        brokers("scanned")};
   if (!reader.ok()) return reader.error();
   return generation;
 }

@@ -3,7 +3,7 @@
 //
 //   /cluster/quokka_generation   {"version":1,"generation":<number>,"members":[<broker id>,...],
 //                                 "reported":[<broker id>,...],"applied":<0|1>,"confirmed":<0|1>,
-//                                 "ahead":[<broker id>,...]}
+//                                 "ahead":[<broker id>,...],"scanned":[<broker id>,...]}
 //   /cluster/quokka_stamps/<id>  <count>[ settled]
 //   /cluster/quokka_terms/<slot> {"version":1,"term":<term>,"count":<count>}
 //   /cluster/quokka_controllers  {"version":1,"first_epoch":<epoch>,"last_epoch":<epoch>}
@@ -33,6 +33,9 @@ struct Generation {
   bool is_applied = true;       // A controller has marked every partition state as restored.
   bool is_confirmed = true;     // An operator has allowed deletions again.
   std::set<BrokerId> ahead{};   // the brokers that have seen the history which ZooKeeper has lost
+  // `quokka recover-metadata` has added the logs of these brokers. Kafka and earlier releases
+  // cannot report by themselves, so the controller does that for them when they register.
+  std::set<BrokerId> scanned{};
 
   bool awaits(BrokerId id) const { return members.contains(id) && !reported.contains(id); }
   std::vector<BrokerId> awaited() const;

@@ -394,6 +394,7 @@ bool ControllerRunner::Shell::on_writes_end(WritesEnd how) {
 void ControllerRunner::Shell::set_peers(const std::vector<LiveBroker>& brokers) {
   std::vector<PeerAddress> peers;
   for (const LiveBroker& broker : brokers) {
+    if (!broker.has_generations && core_->generation().awaits(broker.view.id)) report_scanned_broker(ports_.session, broker.view.id);
     // During a rolling restart that adds or removes the control plane listener, some brokers lack it.
     const Endpoint* control_plane = config_.control_plane_listener ? broker.view.endpoint(*config_.control_plane_listener) : nullptr;
     const Endpoint* inter_broker = broker.view.endpoint(config_.inter_broker_listener);
@@ -417,8 +418,10 @@ void ControllerRunner::Shell::set_peers(const std::vector<LiveBroker>& brokers) 
 }
 
 void ControllerRunner::Shell::send(const Send& what) {
-  // An awaited broker may have a newer topic of the same name. It gets its roles from the next controller.
-  if (const auto* roles = std::get_if<LeaderAndIsrSend>(&what); roles != nullptr && contains(core_->awaited_brokers(), roles->to)) return;
+  // An awaited broker may have a newer topic of the same name. It gets its roles from the next controller. Kafka rejects another topic id, and
+  // needs its roles to be probed.
+  if (const auto* roles = std::get_if<LeaderAndIsrSend>(&what); roles != nullptr && contains(core_->awaited_brokers(), roles->to))
+    if (const LiveBroker* to = core_->picture().broker(roles->to); to == nullptr || to->has_eligibility) return;
   const auto* metadata = std::get_if<MetadataSend>(&what);
   if (metadata == nullptr) return send_requests(what, {});
   for (MetadataDeltas::Part& part : deltas_->split(*metadata, core_->picture())) send_requests(std::move(part.send), part.expected);

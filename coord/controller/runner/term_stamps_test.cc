@@ -37,6 +37,18 @@ TEST(TermStamps, AControllerThatOutlastsARestoreEndsItsTermBeforeItActs) {
   EXPECT_EQ(cluster.zookeeper.data(path), backup);
 }
 
+TEST(Generations, TheControllerReportsAScannedKafkaBrokerWhenItRegisters) {
+  RunnerCluster cluster;
+  const std::string path(znodes::kGeneration);
+  const std::set kafka{BrokerId(2)};
+  cluster.zookeeper.put(path,
+                        znodes::encode(znodes::Generation{1, kafka, {}, true, false, {}, kafka}));
+  cluster.start(1);
+  EXPECT_TRUE(znodes::parse_generation(*cluster.zookeeper.data(path))->awaits(BrokerId(2)));
+  cluster.start(2);
+  EXPECT_FALSE(znodes::parse_generation(*cluster.zookeeper.data(path))->awaits(BrokerId(2)));
+}
+
 // A backup can revive the session of a broker that was cut off while the others went on.
 TEST(TermStamps, AFailoverFromABrokerThatWasSilentSinceAReconnectionAvoidsItsEpochs) {
   RunnerCluster cluster;

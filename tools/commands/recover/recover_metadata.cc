@@ -21,7 +21,8 @@ ToolUsage usage() {
   return {"recover-metadata",
           "Adds the cluster id, the topics and the replicas that a broker's log directories have "
           "to a ZooKeeper that has lost its data. Stop all brokers, and run it on one of them. The "
-          "others add their logs when they start, as all brokers do after a restore from a backup.",
+          "others add their logs when they start, as all brokers do after a restore from a backup. "
+          "Brokers of Kafka and of releases up to 0.4.0 cannot, so run it on each of those.",
           {{"config", Argument::TEXT, "REQUIRED: The broker's server.properties."},
            {"execute", Argument::NONE, "Makes the changes. Without it, they are only printed."}}};
 }

@@ -215,11 +215,25 @@ inline bool is_stale(RunnerCluster::Node& node, ControllerEpoch epoch) {
   return false;
 }
 
+// To a probe, each broker looks like a Kafka broker that has kept running.
+inline std::string offsets_of_empty_logs(const ControlRequest& request) {
+  using Topic = ListOffsetsResponse::ListOffsetsTopicResponse;
+  Arena arena = Arena::for_frame(request.head.size());
+  const auto message = decode<ListOffsetsRequest>(bytes_of(request.head), request.version, arena);
+  std::vector<std::vector<Topic::ListOffsetsPartitionResponse>> partitions(message->topics.size());
+  std::vector<Topic> topics;
+  for (const auto& topic : message->topics) {
+    auto& list = partitions[topics.size()];
+    for (const auto& each : topic.partitions) list.push_back({each.partition_index, ErrorCode::NONE, {}, -1, Offset(0), LeaderEpoch(0), -1, {}, {}});
+    topics.push_back({topic.name, list});
+  }
+  return answer_bytes(ListOffsetsResponse{0, topics}, request.version);
+}
+
 inline std::string RunnerCluster::receive(BrokerId from, BrokerId to, const ControlRequest& request) {
   auto found = nodes.find(to.value);
   if (found == nodes.end() || !found->second->answers) return "";
-  // These brokers have no logs, so each probe fails.
-  if (request.api_key == static_cast<int16_t>(ApiKey::LIST_OFFSETS)) return answer_bytes(ListOffsetsResponse(), request.version);
+  if (request.api_key == static_cast<int16_t>(ApiKey::LIST_OFFSETS)) return offsets_of_empty_logs(request);
   Node& node = *found->second;
   const std::string bytes = request.head + (request.tail ? *request.tail : std::string());
   std::ostringstream line;
