@@ -498,6 +498,17 @@ TEST_F(KafkaReplicaTest, AfterARestoreItIsAwaitedUntilTheToolHasScannedItsLogs) 
   EXPECT_TRUE(core->awaited_brokers().empty());
 }
 
+TEST_F(KafkaReplicaTest, ARestoreMarkThatItsControllerHasErasedIsWrittenAgain) {
+  generation = {1, {BrokerId(2)}, {}, true, false};
+  restore();
+  states.at(tp_).eligibility = {};
+  states.at(tp_).isr = {BrokerId(3)};
+  elect(own_controllers_since = ControllerEpoch(5));
+  time_out();
+  EXPECT_EQ(leader(), -1);
+  EXPECT_TRUE(states.at(tp_).eligibility.is_restored);
+}
+
 TEST_F(KafkaReplicaTest, InTheIsrItWinsIfItHasKeptRunning) {
   fail_together();
   set_kafka_log(30).may_grow = true;

@@ -317,7 +317,7 @@ void MetadataRecovery::finish() {
               "broker have different topic ids: " +
                   joined(conflicts_, ", ") +
                   ". The id of a log is in its partition.metadata. "
-                  "If the logs are the newer ones, run `deleteall /brokers/topics/TOPIC` in "
+                  "To keep the topic of these logs, run `deleteall /brokers/topics/TOPIC` in "
                   "zookeeper-shell.sh. Otherwise move these logs out of the log directories. "
                   "Then try again."});
   // Only a member counts, in case ZooKeeper was restored once more meanwhile.
