@@ -9,7 +9,8 @@
 
 namespace quokka {
 
-// Visits the batches that begin in [from, to). It skips the rest of a segment after a damaged one.
+// Visits the batches that begin in [from, to). It skips the rest of a segment after a damaged
+// batch.
 Status scan_batches(const LocalLog& log, Offset from, Offset to,
                     const std::function<void(const BatchView&)>& visit);
 

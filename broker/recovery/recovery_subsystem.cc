@@ -316,11 +316,11 @@ Problems RecoverySubsystem::restore_problems() const {
          "Since ZooKeeper was restored, the logs of " + brokers_text(awaited) +
              " have not been reported. They may have topics and records that no other broker has.",
          "Start " + brokers_text(awaited) +
+             ". Repeat the lost config changes before you start Kafka or a release up to 0.4.0" +
              (std::ranges::includes(generation_.scanned, awaited)
                   ? ""
-                  : ". If one runs Kafka or a release up to 0.4.0, stop all such brokers and then "
-                    "the others, run `quokka recover-metadata --config FILE --execute` on its "
-                    "machine, and start it last") +
+                  : ". If there are such brokers, first stop them and then the others, and run "
+                    "`quokka recover-metadata --config FILE --execute` on each of them") +
              ". To go on without a broker that is lost, run kafka-leader-election.sh "
              "--bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions "
              "once, and add --force when you run `quokka confirm-restore --execute`."});

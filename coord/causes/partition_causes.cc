@@ -66,7 +66,7 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
               "replication throttle."};
 }
 
-// Returns sentences that end with a blank, or nothing if all live replicas' logs are known.
+// Returns sentences that end with a space, or nothing if all live replicas' logs are known.
 std::string unread_log_advice(const PartitionView& partition) {
   std::vector<BrokerId> brokers;
   for (const ReportedLog& log : partition.logs)
@@ -129,9 +129,10 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
   if (!partition.offline_replicas.empty())
     problem.cause += " It lacks the log of " + brokers_text(partition.offline_replicas) + ".";
   problem.advice =
-      "Start all brokers. Kafka and releases up to 0.4.0 need `quokka recover-metadata` first. If "
-      "a broker is lost for good, or if all are running but no log has the records of all others, "
-      "run kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type unclean --topic " +
+      "Start all brokers. Kafka and releases up to 0.4.0 first need `quokka recover-metadata` and "
+      "the lost config changes. If a broker is lost for good, or if all are running but no log has "
+      "the records of all others, run kafka-leader-election.sh --bootstrap-server HOST:PORT "
+      "--election-type unclean --topic " +
       name.topic + " --partition " + std::to_string(name.partition.value) + ".";
   if (partition.offline_replicas == partition.replicas)
     problem.advice +=
@@ -144,9 +145,9 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
                     ", and the other replicas set aside the records that this one lacks.";
   if (std::ranges::count(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity) > 0)
     problem.advice +=
-        " Beside Kafka brokers, such records are deleted instead. So first restart the Kafka "
-        "brokers that have run during the restore, which may end the wait. Otherwise copy the "
-        "partition's directory on every broker before the election.";
+        " In a cluster with Kafka brokers, such records are deleted instead. So first restart the "
+        "Kafka brokers that have run during the restore, which may end the wait. Otherwise copy "
+        "the partition's directory on every broker before the election.";
 }
 
 }  // namespace

@@ -11,12 +11,13 @@ namespace {
 
 // A foreign controller drops our fields from each state that it writes. A Kafka broker often has a
 // short term when all brokers are stopped together.
-bool may_have_lost_restore_mark(const LeaderAndIsr& state, const ControllerElected& event) {
+bool may_have_lost_restore_mark(const LeaderAndIsr& state, const ControllerElected& event,
+                                const Picture& picture) {
   const znodes::Generation& generation = event.generation;
   if (generation.is_confirmed || generation.members.empty()) return false;
   const bool is_foreign = state.controller_epoch < event.own_controllers_since &&
                           state.eligibility.outage_epoch.value < 0;
-  return is_foreign && (state.leader.value < 0 || !generation.awaited().empty());
+  return is_foreign && (picture.broker(state.leader) == nullptr || !generation.awaited().empty());
 }
 
 }  // namespace
@@ -67,7 +68,7 @@ Effects ControllerCore::on(const ControllerElected& event) {
   inquiries_.set_generation(event.generation);
   if (!event.generation.is_applied && !event.generation.is_confirmed) distrust_all_states();
   for (const auto& [tp, state] : event.states)
-    if (may_have_lost_restore_mark(state, event) && picture_.partition(tp) != nullptr &&
+    if (may_have_lost_restore_mark(state, event, picture_) && picture_.partition(tp) != nullptr &&
         !picture_.is_unreadable(tp))
       inquiries_.begin(tp, true);
   deletions_.set_retired(event.retired);

@@ -42,11 +42,11 @@ struct ReplicaLog {
   LeaderEpoch newest_epoch;  // the newest leadership that it knows; -1 if it does not say
   LeaderEpoch last_epoch;    // of its last record; -1 without records
   Offset end;
-  // Apache Kafka and earlier releases do not report the remaining fields.
+  // Earlier releases do not report the remaining fields. A probe of Kafka finds the offsets and the epochs.
   Offset high_watermark{};
   LogIntegrity integrity = LogIntegrity::unknown;
   int32_t min_insync_replicas = 0;
-  Offset start{};                          // only for a restored state
+  Offset start{};                          // only for a restored state or a probed log
   std::map<Offset, LeaderEpoch> epochs{};  // the latest leader epochs, by their start offsets; only for a state without a leader
   bool was_closed_by_kafka = false;        // It is unverified, but no crash has ended its last run.
   bool is_probed = false;                  // LogProber has asked a Kafka broker for these facts. If that failed, the end is -1.

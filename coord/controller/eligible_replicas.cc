@@ -76,7 +76,7 @@ Eligibility EligibleReplicas::after(const TopicPartition& tp, const LeaderAndIsr
   }
   if (copies > 2 && (!commits || !result.empty())) result.min_isr = copies;
   add_sharing(partition, next, asked, result);
-  // Kafka will not tell that it has lost records, and any follower may have fetched them.
+  // Kafka does not report that it has lost records, and any follower may have fetched them.
   if (next.leader.value < 0 && next.isr.size() == 1 && partition.assignment.replicas.size() > 1 &&
       has_failed_without_elr(before.leader, tp)) {
     result.last_known = difference(partition.assignment.replicas, next.isr);

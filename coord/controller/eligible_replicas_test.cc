@@ -499,14 +499,24 @@ TEST_F(KafkaReplicaTest, AfterARestoreItIsAwaitedUntilTheToolHasScannedItsLogs) 
 }
 
 TEST_F(KafkaReplicaTest, ARestoreMarkThatItsControllerHasErasedIsWrittenAgain) {
+  fail({1, 2});
+  set_log(3, 10);
+  const LeaderAndIsr before = states.at(tp_);
+  const auto is_marked = [&](int32_t its_leader, LeaderEpoch outage_epoch = {}) {
+    LeaderAndIsr& state = states.at(tp_) = before;
+    state.leader = BrokerId(its_leader);
+    state.eligibility = {};
+    state.eligibility.outage_epoch = outage_epoch;
+    elect(own_controllers_since = ControllerEpoch(5));
+    return state.eligibility.is_restored;
+  };
   generation = {1, {BrokerId(2)}, {}, true, false};
-  restore();
-  states.at(tp_).eligibility = {};
-  states.at(tp_).isr = {BrokerId(3)};
-  elect(own_controllers_since = ControllerEpoch(5));
-  time_out();
-  EXPECT_EQ(leader(), -1);
-  EXPECT_TRUE(states.at(tp_).eligibility.is_restored);
+  EXPECT_TRUE(is_marked(3)) << "a broker is awaited";
+  EXPECT_FALSE(is_marked(3, LeaderEpoch(1))) << "a Quokka controller has elected this leader";
+  generation.reported = generation.members;
+  EXPECT_TRUE(is_marked(-1));
+  EXPECT_TRUE(is_marked(2)) << "the leader is gone";
+  EXPECT_FALSE(is_marked(3));
 }
 
 TEST_F(KafkaReplicaTest, InTheIsrItWinsIfItHasKeptRunning) {

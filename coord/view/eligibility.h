@@ -10,7 +10,8 @@
 
 namespace quokka {
 
-// The value of Eligibility::shared_end until the leader has reported its log end offset.
+// The value of Eligibility::shared_end until the leader has reported its log end offset. The
+// controller also stores it when it has seen a sole Kafka leader fail.
 inline constexpr Offset kSharedEndUnknown{INT64_MAX};
 
 // The facts about a partition's past that the controller stores beside the ISR.
@@ -44,7 +45,7 @@ struct Eligibility {
 struct ReportedLog {
   BrokerId broker;
   LeaderEpoch last_epoch;  // -1 if the log has no records
-  Offset end;              // -1 for Apache Kafka, which does not report it
+  Offset end;              // -1 if it is unknown
   LogIntegrity integrity = LogIntegrity::unknown;
 
   bool operator==(const ReportedLog&) const = default;

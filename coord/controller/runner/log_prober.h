@@ -12,7 +12,8 @@
 namespace quokka {
 
 // Each request serves a batch of partitions, and travels in the queue of control
-// requests. The controller's shell owns one for each such registration, and calls it on its loop.
+// requests. The controller's shell owns one for each registration of a Kafka broker, and calls it
+// on its loop.
 class LogProber {
  public:
   using Logs = std::map<TopicPartition, ReplicaLog>;

@@ -29,8 +29,8 @@ void ControllerRunner::Shell::probe_unreported_logs(BrokerId broker, BrokerEpoch
       probers_.try_emplace({broker, epoch}, ports_.loop, ports_.peers, broker, std::move(callbacks))
           .first->second;
   for (auto& [tp, answer] : answers) {
-    // Kafka answers a repeated state with STALE_CONTROLLER_EPOCH. After any other error, it has no
-    // log of this topic.
+    // Kafka responds to a repeated state with STALE_CONTROLLER_EPOCH. After any other error, it has
+    // no log of this topic.
     const bool has_log =
         answer.error == ErrorCode::NONE || answer.error == ErrorCode::STALE_CONTROLLER_EPOCH;
     answer.needs_probe = has_log && answer.log.end.value < 0;
