@@ -47,6 +47,24 @@ bool is_unrecorded_elsewhere(const LogDirectory& directory, const LogTable& logs
          !logs.directory_of(log->health()).replicas().sync();
 }
 
+// Kafka records no purges, and has no cleaner checkpoint for a compacted log that it has copied.
+Offset end_of_unrecorded_purges(LogDirectory& directory, const TopicPartition& partition,
+                                const Log& log) {
+  // After a crash, the stored high watermark may be from before that copy.
+  if (directory.previous_run().may_be_foreign())
+    return gapless_from(log.local(), log.high_watermark());
+  if (directory.previous_run().closed_the_table()) return Offset(0);
+  // Kafka may have fetched, and crashed before its first checkpoint replaced kRunWitness. What it
+  // appended lies above these offsets, because it stores the other two when it truncates.
+  const auto stored = [&](Checkpoint which) {
+    return directory.checkpoint(which).stored_offset(partition).value_or(Offset(0));
+  };
+  const Offset from = std::max({std::min(log.high_watermark(), stored(Checkpoint::recovery_point)),
+                                stored(Checkpoint::first_dirty), log.log_start()});
+  const Offset gapless = gapless_from(log.local(), std::min(from, log.log_end()));
+  return gapless > from ? gapless : Offset(0);
+}
+
 }  // namespace
 
 DirectoryLoader::DirectoryLoader(const Ports& ports, Settings settings, OnProgress progress,
@@ -297,10 +315,8 @@ LogIntegrity DirectoryLoader::restore_facts(LogDirectory& directory, Log& log) {
       record = merged_cautiously(record, other.replicas().find(key));
     directory.replicas().set(key, record);
   }
-  // Kafka records no purges, and has no cleaner checkpoint for a compacted log that it has copied.
-  // After a crash, the stored high watermark may be from before that copy.
-  if (log.config()->cleanup_compact && directory.previous_run().may_be_foreign())
-    log.compaction().purged().raise_end(gapless_from(log.local(), log.high_watermark()));
+  if (log.config()->cleanup_compact)
+    log.compaction().purged().raise_end(end_of_unrecorded_purges(directory, key.partition, log));
   const ReplicaRecord facts = directory.previous_run().settle(
       key, log.files().directory(), log.log_end(), log.config()->cleanup_compact);
   log.compaction().purged().raise_end(facts.purged_end);

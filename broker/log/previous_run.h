@@ -18,7 +18,7 @@ inline constexpr std::string_view kCleanShutdownWithRecords =
 
 // This file exists from the end of loading until a clean shutdown. Kafka writes its checkpoint
 // through the same name as soon as it has a replica, and release 0.4.0 removes it when it starts.
-// After a crash, it therefore proves that neither has replicated here since.
+// After a crash, it therefore proves that neither has run here for more than a moment.
 inline constexpr std::string_view kRunWitness = "replication-offset-checkpoint.tmp";
 
 // LogDirectory owns it. One thread calls read(), and then any thread may call the other methods.

@@ -311,24 +311,46 @@ TEST(RecordedFacts, ACompactedLogThatKafkaHasUsedMayLackPurgedRecords) {
       << "Kafka has crashed";
 }
 
-TEST(RecordedFacts, AKafkaRunBetweenTwoCrashesIsNoticedAndRemembered) {
-  LogConfig config;
-  config.cleanup_compact = true;
-  Broker broker(config);
-  broker.follow({kOne, kTwo}, Offset(0), Offset(8));
-  ASSERT_TRUE(broker.partition()->follower().append_fetched(
-      LeaderEpoch(1), testing::leader_batches(20, 5, 1), Offset(8), Offset(0)));
-  for (int crashes = 0; crashes < 2; ++crashes) {
-    broker.restart(false);
-    EXPECT_EQ(broker.purged_end(), Offset(0));
+// The compacted log has the offsets 0 to 9 and 20 to 24, and its broker has crashed.
+class GapAfterCrashTest : public ::testing::Test {
+ protected:
+  GapAfterCrashTest() {
+    broker_.follow({kOne, kTwo}, Offset(0), Offset(8));
+    EXPECT_TRUE(broker_.partition()->follower().append_fetched(
+        LeaderEpoch(1), testing::leader_batches(20, 5, 1), Offset(8), Offset(0)));
   }
-  const std::string checkpoint = broker.log()->health()->path() + "/replication-offset-checkpoint";
-  broker.write(checkpoint + ".tmp", "0\n0\n");
-  ASSERT_TRUE(broker.disk.rename(checkpoint + ".tmp", checkpoint));
-  for (int crashes = 0; crashes < 2; ++crashes) {
-    broker.restart(false);
-    EXPECT_EQ(broker.purged_end(), Offset(20)) << "the end of the last gap";
+  void checkpoint(const std::string& name, int64_t offset) {
+    broker_.write("/data/" + name + "-offset-checkpoint",
+                  encode_offset_checkpoint({{kPartition, Offset(offset)}}));
   }
+  int64_t purged_end_with(int64_t high_watermark, int64_t recovery_point) {
+    checkpoint("replication", high_watermark);
+    checkpoint("recovery-point", recovery_point);
+    broker_.restart(false);
+    return broker_.purged_end().value;
+  }
+
+  Broker broker_{LogConfig{.cleanup_compact = true}};
+};
+
+TEST_F(GapAfterCrashTest, AKafkaRunBetweenTwoCrashesIsNoticedAndRemembered) {
+  for (int crashes = 0; crashes < 2; ++crashes) EXPECT_EQ(purged_end_with(25, 25), 0);
+  ASSERT_TRUE(broker_.disk.remove("/data/" + std::string(kRunWitness)));
+  for (int crashes = 0; crashes < 2; ++crashes) EXPECT_EQ(purged_end_with(25, 25), 25);
+}
+
+TEST_F(GapAfterCrashTest, KafkaMayHaveCopiedItBeforeItsFirstCheckpoint) {
+  EXPECT_EQ(purged_end_with(10, 25), 20);
+  EXPECT_EQ(purged_end_with(25, 25), 20) << "the table has recorded it";
+}
+
+TEST_F(GapAfterCrashTest, KafkaMayHaveCopiedItAfterATruncation) {
+  EXPECT_EQ(purged_end_with(25, 10), 20);
+}
+
+TEST_F(GapAfterCrashTest, TheOwnCleanerHasMadeItIfItsCheckpointIsHigher) {
+  checkpoint("cleaner", 20);
+  EXPECT_EQ(purged_end_with(0, 0), 0);
 }
 
 TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
