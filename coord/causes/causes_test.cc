@@ -203,6 +203,18 @@ TEST(Problems, AreReadable) {
   EXPECT_EQ(duration_text(Duration::seconds(3 * 86400)), "3 days");
 }
 
+TEST(Problems, ManyOfflinePartitionsDoNotHideTheOtherProblems) {
+  Problems problems;
+  for (int i = 0; i < 200; ++i) {
+    const std::string name = "t-" + std::to_string(i);
+    problems.push_back({"offline", Severity::error, name, {}, "No leader.", "Elect " + name});
+  }
+  problems.push_back({"clock", Severity::warning, "broker 1", {}, "It is late.", "Wait."});
+  const std::string text = text_of(problems, WallTime{0});
+  EXPECT_EQ(std::ranges::count(text, '\n'), 3 * 12);
+  EXPECT_NE(text.find("t-19 and 180 others (offline)"), std::string::npos) << text;
+}
+
 TEST(Problems, AListThatMayHaveBeenCutOffSaysSo) {
   Problems problems(999, {"behind", Severity::warning, "t-0", std::nullopt, "It is down.", ""});
   EXPECT_EQ(text_of(problems, WallTime{0}).find("incomplete"), std::string::npos);
