@@ -434,7 +434,7 @@ mixed-test: mixed-program shipped
 	then $(RUN_MIXED_TEST) --timeout 3600; \
 	else echo "mixed-test skipped: $$why"; printf 'skipped\t0\tmixed-test\n' >> "$${QUOKKA_TEST_RESULTS:-/dev/null}"; fi
 # The form that CI runs. It fails if Kafka's jars cannot be fetched.
-SHORT_MIXED_TESTS := TakeOverTest. MigrationGuideTest. MixedOutageTest. \
+SHORT_MIXED_TESTS := TakeOverTest. MigrationGuideTest. MixedOutageTest. MixedRestoreTest. \
   $(addprefix TwoQuokkaOneKafka/,MixedTest.WhoeverIsController CoordinatorsTest.AnOpenTransaction)
 short-mixed-test: mixed-program
 	@$(LAY_OUT_KAFKA)

@@ -9,8 +9,8 @@
 namespace quokka {
 namespace {
 
-// A foreign controller drops our fields from each state that it writes. A Kafka broker often has a
-// short term when all brokers are stopped together.
+// A foreign controller erases the mark only with an unclean election. Before the confirmation, the
+// config of the backup may have caused that, and not the operator.
 bool may_have_lost_restore_mark(const LeaderAndIsr& state, const ControllerElected& event,
                                 const Picture& picture) {
   const znodes::Generation& generation = event.generation;

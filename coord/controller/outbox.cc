@@ -89,7 +89,8 @@ PartitionView Outbox::partition_view(const TopicPartition& tp,
   view.leader = deleting ? kLeaderDuringDelete : state->leader;
   view.leader_epoch = deleting ? LeaderEpoch(0) : state->leader_epoch;
   view.partition_epoch = deleting ? PartitionEpoch(0) : state->partition_epoch;
-  view.isr = state->isr;
+  // A controller of release 0.4.0 would take the ISR of the backup from its metadata, and trust it.
+  if (!state->eligibility.is_restored) view.isr = state->isr;
   view.recovering = state->recovering;
   view.eligibility = state->eligibility;
   // A listed follower relies on its leader to stop the producers, which older releases do not do.

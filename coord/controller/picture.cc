@@ -123,7 +123,11 @@ void Picture::remove_topic(const std::string& name) {
 void Picture::put_state(const TopicPartition& tp, std::optional<LeaderAndIsr> state) {
   auto topic = topics_.find(tp.topic);
   QUOKKA_CHECK(topic != topics_.end() && topic->second.partitions.contains(tp.partition), tp.str());
-  topic->second.partitions[tp.partition].state = std::move(state);
+  PartitionPicture& partition = topic->second.partitions[tp.partition];
+  // The ISR of the backup is unknown if Kafka has rewritten the znode, or somebody has deleted it.
+  if (state && state->eligibility.is_restored && state->isr.empty())
+    state->isr = partition.assignment.replicas;
+  partition.state = std::move(state);
 }
 
 void Picture::put_assignment(const TopicPartition& tp, Assignment assignment) {

@@ -62,6 +62,20 @@ bool raise_leader_epoch(const TopicPartition& tp, const StoredZnode& znode,
   return true;
 }
 
+void add_restore_mark(const TopicPartition& tp, const znodes::Topic& topic,
+                      const StoredZnode& parent, const StoredZnode& znode, std::vector<ZkOp>& ops) {
+  Result<znodes::PartitionState> state =
+      znode.exists ? znodes::parse_partition_state(tp, znode.data.value_or(""))
+                   : znodes::PartitionState{.leader_epoch = topic.first_leader_epoch,
+                                            .isr = topic.partitions.at(tp.partition)};
+  if (!state || state->eligibility.is_restored || state->leader_epoch.value == INT32_MAX) return;
+  state->leader = BrokerId(-1);
+  state->leader_epoch = state->leader_epoch.next();
+  state->eligibility = {.outage_epoch = state->eligibility.outage_epoch, .is_restored = true};
+  if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
+  ops.push_back(znode.put(znodes::encode(*state)));
+}
+
 }  // namespace
 
 void skip_lost_producer_ids(ZookeeperSession& session, int64_t used_max, uint64_t random,
@@ -242,10 +256,14 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   std::vector<ZkOp> states;
   auto read = now.begin() + 6;
   bool has_leaders = false;
+  // No broker runs beside the tool, so the next controller may be Kafka, which trusts the backup.
+  const bool marks = !settings_.stamp && !generation_.is_applied && !generation_.is_confirmed;
   for (const PartitionIndex index : logs.partitions) {
     const StoredZnode& parent = *read++;
     const StoredZnode& state = *read++;
     std::vector<BrokerId>& replicas = stored->partitions[index];
+    if (marks && !replicas.empty())
+      add_restore_mark({topic.name, index}, *stored, parent, state, states);
     if (std::ranges::count(replicas, logs_.broker) > 0) continue;
     if (replicas.empty()) add_restored_state(parent, state, logs_.broker, states);
     if (!replicas.empty() && generation_.is_applied &&
@@ -254,12 +272,12 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     replicas.push_back(logs_.broker);
     added.push_back(std::to_string(index.value));
   }
-  if (*stored == before) return ops;
+  if (*stored == before && states.empty()) return ops;
   if (!added.empty())
     settings_.report("Add broker " + std::to_string(logs_.broker.value) +
                      " to the replicas of topic " + topic.name + ", partitions " +
                      joined(added, ",") + ".");
-  ops->push_back(znode.put(znodes::encode(*stored)));
+  if (*stored != before) ops->push_back(znode.put(znodes::encode(*stored)));
   if (!states.empty() && (!znode.exists || znode.stat.children == 0))
     ops->push_back(ZkOp::create(znodes::topic_partitions_path(topic.name), std::nullopt));
   ops->insert(ops->end(), states.begin(), states.end());

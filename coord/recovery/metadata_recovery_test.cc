@@ -91,8 +91,30 @@ TEST_F(MetadataRecoveryTest, AReplicaThatMovedSinceTheBackupIsAddedButNotAsInSyn
   zookeeper_.put("/config/topics/orders", znodes::encode_config({{"retention.ms", "5"}}));
   ASSERT_TRUE(recover(2));
   EXPECT_EQ(topic().partitions.at(kFirst), both_);
-  EXPECT_EQ(state(), backed_up);
+  EXPECT_EQ(state().isr, backed_up.isr);
   EXPECT_EQ(configs().at("retention.ms"), "5");
+}
+
+TEST_F(MetadataRecoveryTest, TheToolLeavesNoStateFromWhichKafkaCouldElect) {
+  restore_backup();
+  zookeeper_.put(znodes::topic_path("orders"),
+                 znodes::encode(znodes::Topic{.id = kOrdersId, .partitions = {{kFirst, both_}}}));
+  ASSERT_TRUE(recover(1));
+  EXPECT_TRUE(state().eligibility.is_restored) << "the backup has no state";
+
+  const std::string backed_up =
+      R"({"controller_epoch":2,"leader":1,"version":1,"leader_epoch":4,"isr":[1,2]})";
+  zookeeper_.put(state_path_, backed_up);
+  for (const int32_t broker : {1, 2}) ASSERT_TRUE(recover(broker));
+  EXPECT_EQ(zookeeper_.data(state_path_),
+            R"({"controller_epoch":2,"leader":-1,"version":1,"leader_epoch":5,"isr":[],)"
+            R"("quokka_restored_isr":[1,2]})");
+
+  mark_generation_applied(session_, 1);
+  loop_.run_ready();
+  zookeeper_.put(state_path_, backed_up);
+  ASSERT_TRUE(recover(2));
+  EXPECT_EQ(zookeeper_.data(state_path_), backed_up) << "an operator has elected this leader";
 }
 
 TEST_F(MetadataRecoveryTest, TheFirstBrokerBeginsAGenerationThatAwaitsItsPeers) {

@@ -78,14 +78,19 @@ std::string encode(const PartitionState& state) {
   if (state.leader_recovery_state != LeaderRecoveryState::recovered) {
     json.field("leader_recovery_state", static_cast<int64_t>(state.leader_recovery_state));
   }
-  json.field("leader_epoch", state.leader_epoch.value).ids("isr", state.isr);
+  json.field("leader_epoch", state.leader_epoch.value);
+  // An empty ISR is the restore mark. A Kafka controller drops unknown keys when it rewrites a
+  // state, but it neither fills an empty ISR nor elects a leader cleanly from it.
+  if (state.eligibility.is_restored)
+    json.ids("isr", std::vector<BrokerId>()).ids("quokka_restored_isr", state.isr);
+  else
+    json.ids("isr", state.isr);
   if (!state.eligibility.eligible.empty()) json.ids("quokka_elr", state.eligibility.eligible);
   if (!state.eligibility.last_known.empty()) json.ids("quokka_last_known_elr", state.eligibility.last_known);
   if (!state.eligibility.receivers.empty()) json.ids("quokka_receivers", state.eligibility.receivers);
   if (state.eligibility.shared_end.value >= 0) json.field("quokka_shared_end", state.eligibility.shared_end.value);
   if (state.eligibility.min_isr > 0) json.field("quokka_min_isr", state.eligibility.min_isr);
   if (state.eligibility.outage_epoch.value >= 0) json.field("quokka_outage_epoch", state.eligibility.outage_epoch.value);
-  if (state.eligibility.is_restored) json.field("quokka_restored", 1);
   return json.close().take();
 }
 
@@ -103,9 +108,11 @@ Result<PartitionState> parse_partition_state(const TopicPartition& partition, st
     const JsonValue* list = reader.find(root, key);
     return list == nullptr ? std::vector<BrokerId>() : brokers_of(reader.int32s(*list, key));
   };
+  const bool is_restored = state.leader.value < 0 && state.isr.empty();
+  if (is_restored) state.isr = optional_brokers("quokka_restored_isr");
   state.eligibility = {optional_brokers("quokka_elr"), optional_brokers("quokka_last_known_elr"),
                        Offset(reader.integer(root, "quokka_shared_end", -1, INT64_MAX, -1)), reader.int32(root, "quokka_min_isr", 0),
-                       LeaderEpoch(reader.int32(root, "quokka_outage_epoch", -1)), reader.int32(root, "quokka_restored", 0) != 0,
+                       LeaderEpoch(reader.int32(root, "quokka_outage_epoch", -1)), is_restored,
                        optional_brokers("quokka_receivers")};
   state.leader_recovery_state = static_cast<LeaderRecoveryState>(reader.integer(root, "leader_recovery_state", 0, 1, 0));
   if (!reader.ok()) return reader.error();

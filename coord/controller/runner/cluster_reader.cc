@@ -60,7 +60,8 @@ std::optional<LeaderAndIsr> parse_state_znode(const TopicPartition& tp, const Zn
   auto parsed = znodes::parse_partition_state(tp, data ? *data : std::string());
   if (parsed && (parsed->leader_epoch.value < 0 || parsed->leader_epoch.value > kLeaderEpochMax))
     parsed = Error{ErrorCode::UNKNOWN_SERVER_ERROR, "leader epoch " + std::to_string(parsed->leader_epoch.value) + " is out of range"};
-  if (parsed && parsed->isr.empty()) parsed = Error{ErrorCode::UNKNOWN_SERVER_ERROR, "the in-sync set is empty"};
+  if (parsed && parsed->isr.empty() && !parsed->eligibility.is_restored)
+    parsed = Error{ErrorCode::UNKNOWN_SERVER_ERROR, "the in-sync set is empty"};
   if (!parsed) {
     log_error("Leaving partition {} as it is, because its state in {} cannot be parsed. Repair the znode; no restart is needed: {}", tp,
               znodes::partition_state_path(tp.topic, tp.partition), parsed.error().message);

@@ -183,6 +183,9 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void record_brokers_and_write(const Effects& effects);
   static void add_unrecorded_restarts(ControllerElected& elected, const ZnodeData& record);
 
+  // ---- Controllers of Kafka and earlier releases (foreign_controller.cc)
+  void replace_if_foreign(const ZnodeStat& controller);
+
   // ---- The logs of Kafka brokers (probed_logs.cc)
   const LeaderAndIsr* state_awaiting_log(BrokerId broker, const TopicPartition& tp) const;
   void probe_unreported_logs(BrokerId broker, BrokerEpoch epoch, ReplicaAnswers& answers);
@@ -234,6 +237,9 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   MonoTime connected_at_ = ports_.loop.now();
   bool has_reconnected_ = false;  // since the stamp was last checked
   ZnodeData controller_run_;  // as read before the latest attempt to win; nullopt if the znode is missing
+  int64_t own_election_zxid_ = -1;  // of the latest controller that is known not to be foreign
+  // The version of /controller_epoch in which the next attempt to win also removes /controller.
+  std::optional<int32_t> foreign_epoch_version_;
   std::optional<int32_t> generation_to_apply_;  // until the first event of the term is over
   bool must_check_successor_ = false;  // from an election until another controller is known to have another epoch
   std::shared_ptr<ClusterReader> reader_;

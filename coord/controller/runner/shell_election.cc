@@ -106,6 +106,7 @@ void ControllerRunner::Shell::on_controller_read(ZkOutcome outcome, const ZnodeD
     resign("another broker is the controller");
   }
   if (must_check_successor_ && parsed->broker != config_.controller.id) check_successor(stat);
+  if (!ours) replace_if_foreign(stat);
 }
 
 // In a restored ZooKeeper, a broker that has just started can win the epoch that this one still held. Brokers have then obeyed both, and may take this
@@ -194,6 +195,8 @@ void ControllerRunner::Shell::seize(ControllerEpoch epoch, int32_t epoch_version
   content.broker = config_.controller.id;
   content.timestamp = ports_.loop.wall_now();
   std::vector<ZkOp> ops;
+  if (std::exchange(foreign_epoch_version_, std::nullopt) == epoch_version)
+    ops.push_back(ZkOp::remove(std::string(znodes::kController), kAnyVersion));
   ops.push_back(ZkOp::create(std::string(znodes::kController), znodes::encode(content), CreateMode::ephemeral));
   ops.push_back(ZkOp::set(std::string(znodes::kControllerEpoch), znodes::encode_controller_epoch(next), epoch_version));
   const std::string run_path(znodes::kControllerRun), run = znodes::encode(znodes::extend_controller_run(controller_run_.value_or(""), next));

@@ -109,7 +109,8 @@ void ControllerRunner::Shell::read_states(std::shared_ptr<Reading> reading) {
       const TopicPartition tp{topic.name, index};
       auto state = remembered_state(topic.id, tp);
       // After a restore, a znode can have the remembered version and another content.
-      if (state && reading->elected.generation.is_confirmed && has_seen_replicas_start(*state, reading->elected.brokers))
+      if (state && reading->elected.generation.is_confirmed && !state->eligibility.is_restored &&
+          has_seen_replicas_start(*state, reading->elected.brokers))
         told.emplace(tp, *std::move(state));
       else
         unknown.push_back(tp);
@@ -202,7 +203,8 @@ std::optional<LeaderAndIsr> ControllerRunner::Shell::remembered_state(const Topi
   const ClusterViewPtr view = ports_.view.get();
   const TopicView* topic = view->topic(tp.topic);
   const PartitionView* partition = topic == nullptr ? nullptr : topic->partition(tp.partition);
-  if (partition == nullptr || topic->id != id || partition->isr.empty()) return std::nullopt;
+  if (partition == nullptr || topic->id != id) return std::nullopt;
+  if (partition->isr.empty() && !partition->eligibility.is_restored) return std::nullopt;
   LeaderAndIsr state;
   state.leader = partition->leader;
   state.leader_epoch = partition->leader_epoch;

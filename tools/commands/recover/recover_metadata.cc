@@ -133,7 +133,9 @@ Status recover(const Options& options) {
       !recovered)
     return recovered;
   if (executes)
-    std::cout << "ZooKeeper now lists every log of broker " << logs->broker.value << ".\n";
+    std::cout << "ZooKeeper now lists every log of broker " << logs->broker.value << ".\n"
+              << "Start a broker of this release, because only its controller can compare the "
+                 "logs and elect leaders.\n";
   else
     std::cout << "Nothing was changed. Add --execute to make these changes.\n";
   return {};

@@ -1,0 +1,112 @@
+// Kafka becomes the controller while a restore of ZooKeeper is in progress.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+
+#include "integration-tests/clients/cluster_znodes.h"
+#include "integration-tests/clients/transactional_client.h"
+#include "integration-tests/cluster/local_cluster.h"
+
+namespace quokka::restore_test {
+namespace {
+
+// The backup lists all three as in sync, but only kAhead has the last records.
+constexpr int kStale = 1, kKafka = 2, kAhead = 3;
+
+class MixedRestoreTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    const char* tree = std::getenv("QUOKKA_KAFKA_TREE");
+    if (tree == nullptr) GTEST_SKIP() << "QUOKKA_KAFKA_TREE is not set. Run make mixed-test.";
+    cluster_.emplace(ClusterOptions{.keys = {{"inter.broker.protocol.version", "2.8"}},
+                                    .start_brokers = false,
+                                    .kafka_brokers = {kKafka},
+                                    .kafka_tree = tree});
+    znodes_.emplace(cluster_->zookeeper_connect());
+    for (const int id : {kAhead, kStale, kKafka}) start(id);
+    znodes_->write("/config/topics/ledger", R"({"version":1,"config":{}})");
+    znodes_->write("/brokers/topics/ledger", R"({"version":1,"partitions":{"0":[3,2,1]}})");
+    ASSERT_TRUE(is_in_sync_soon());
+    produce();
+
+    const std::string data = cluster_->directory() + "/zookeeper-1/data/version-2",
+                      backup = cluster_->directory() + "/backup";
+    std::filesystem::copy(data, backup);
+    for (const int id : {kKafka, kStale}) cluster_->stop_broker(id);
+    produce();
+    cluster_->stop_broker(kAhead);
+
+    znodes_.reset();
+    cluster_->zookeeper(1).kill();
+    std::filesystem::remove_all(data);
+    std::filesystem::copy(backup, data);
+    cluster_->start_zookeeper(1);
+    cluster_->wait_for_zookeeper(1);
+    znodes_.emplace(cluster_->zookeeper_connect());
+    ASSERT_TRUE(
+        eventually(client_timeout_ms, [&] { return znodes_->children("/brokers/ids").empty(); }));
+  }
+  void start(int id) {
+    cluster_->start_broker(id);
+    cluster_->wait_until_ready(id);
+  }
+  void produce() {
+    KafkaProducer producer(cluster_->address(kAhead));
+    for (int i = 0; i < 50; ++i) producer.send("ledger", 0, "record");
+    producer.flush_all_delivered();
+  }
+  void run_tool(std::vector<std::string> words) {
+    Child child;
+    const std::string output = cluster_->directory() + "/" + words.front();
+    words.insert(words.begin(), built_programs_directory() + "/quokka-tools");
+    child.start(words, output);
+    EXPECT_EQ(child.wait(client_timeout_ms), 0) << child.output();
+  }
+  bool is_in_sync_soon() {
+    return eventually(client_timeout_ms, [&] {
+      return znodes_->all_in_sync("ledger") &&
+             znodes_->partition_state("ledger", 0)->leader.value > 0;
+    });
+  }
+  bool is_controller_soon(int id) {
+    return eventually(client_timeout_ms, [&] { return znodes_->controller() == id; });
+  }
+  // Kafka's controller creates a topic only after it has dealt with all existing ones.
+  void await_kafka_controller(const std::string& topic) {
+    ASSERT_TRUE(is_controller_soon(kKafka));
+    znodes_->write("/config/topics/" + topic, R"({"version":1,"config":{}})");
+    znodes_->write("/brokers/topics/" + topic, R"({"version":1,"partitions":{"0":[2]}})");
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return znodes_->all_in_sync(topic); }));
+  }
+  int leader() { return znodes_->partition_state("ledger", 0)->leader.value; }
+
+  std::optional<LocalCluster> cluster_;
+  std::optional<ClusterZnodes> znodes_;
+};
+
+TEST_F(MixedRestoreTest, KafkaElectsNoLeaderFromTheBackupBeforeOrAfterTheConfirmation) {
+  run_tool({"recover-metadata", "--config", cluster_->properties_file(kKafka), "--execute"});
+  start(kKafka);
+  ASSERT_NO_FATAL_FAILURE(await_kafka_controller("before"));
+  EXPECT_EQ(leader(), -1);
+
+  start(kStale);
+  ASSERT_TRUE(is_controller_soon(kStale));
+  run_tool(
+      {"confirm-restore", "--bootstrap-server", cluster_->address(kStale), "--execute", "--force"});
+  cluster_->stop_broker(kStale);
+  ASSERT_NO_FATAL_FAILURE(await_kafka_controller("after"));
+  EXPECT_EQ(leader(), -1);
+
+  start(kStale);
+  ASSERT_TRUE(is_controller_soon(kStale));
+  EXPECT_EQ(leader(), -1);
+  start(kAhead);
+  ASSERT_TRUE(is_in_sync_soon()) << cluster_->explanation();
+  EXPECT_EQ(records_of(cluster_->bootstrap(), "ledger").size(), 100u);
+}
+
+}  // namespace
+}  // namespace quokka::restore_test
