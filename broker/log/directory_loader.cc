@@ -54,14 +54,13 @@ Offset end_of_unrecorded_purges(LogDirectory& directory, const TopicPartition& p
   if (directory.previous_run().may_be_foreign())
     return gapless_from(log.local(), log.high_watermark());
   if (directory.previous_run().closed_the_table()) return Offset(0);
-  // Kafka may have fetched, and crashed before its first checkpoint replaced kRunWitness. What it
-  // appended lies above these offsets, because it stores the other two when it truncates.
-  const auto stored = [&](Checkpoint which) {
-    return directory.checkpoint(which).stored_offset(partition).value_or(Offset(0));
-  };
-  const Offset from = std::max({std::min(log.high_watermark(), stored(Checkpoint::recovery_point)),
-                                stored(Checkpoint::first_dirty), log.log_start()});
-  const Offset gapless = gapless_from(log.local(), std::min(from, log.log_end()));
+  // Kafka may have fetched, and crashed before its first checkpoint replaced kRunWitness. It has
+  // appended above the high watermark, or above the recovery point that it stored for a truncation.
+  const Offset recovery_point =
+      directory.checkpoint(Checkpoint::recovery_point).stored_offset(partition).value_or(Offset(0));
+  const Offset from =
+      std::max(std::min(log.high_watermark(), recovery_point), log.local().start_offset());
+  const Offset gapless = gapless_from(log.local(), from);
   return gapless > from ? gapless : Offset(0);
 }
 

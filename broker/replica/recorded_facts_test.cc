@@ -348,11 +348,6 @@ TEST_F(GapAfterCrashTest, KafkaMayHaveCopiedItAfterATruncation) {
   EXPECT_EQ(purged_end_with(25, 10), 20);
 }
 
-TEST_F(GapAfterCrashTest, TheOwnCleanerHasMadeItIfItsCheckpointIsHigher) {
-  checkpoint("cleaner", 20);
-  EXPECT_EQ(purged_end_with(0, 0), 0);
-}
-
 TEST(RecordedFacts, ARemovedReplicaIsSetAsideIfTooFewOthersHaveItsRecords) {
   const auto is_kept = [](PartitionView state, int32_t epoch = 2, int64_t high_watermark = 10) {
     LogConfig config;

@@ -99,6 +99,13 @@ TEST(PartitionCauses, AnOfflinePartitionNeedsItsInSyncReplicas) {
       << problem.advice;
 }
 
+TEST(PartitionCauses, AnEmptyIsrUnderKafkaNeedsAnotherController) {
+  const PartitionView marked = partition(3, kNoLeader, {}, {kOne, kTwo});
+  const Problem problem =
+      explain_offline(kOrders, marked, *view_of({kOne, kTwo}, {marked}), std::nullopt);
+  EXPECT_TRUE(tells(problem.advice, "takes the controller role")) << problem.advice;
+}
+
 TEST(PartitionCauses, ACrashedSoleLeaderNeedsOnlyItsReceivers) {
   PartitionView offline = partition(3, kNoLeader, {kOne}, {kOne, kTwo, kThree});
   offline.eligibility = {{}, {kTwo, kThree}, Offset(40)};

@@ -222,6 +222,15 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
     explain_restored(name, partition, problem);
     return problem;
   }
+  // Kafka's metadata has no other sign of a restored state.
+  if (partition.isr.empty()) {
+    problem.cause +=
+        " Its ISR is empty because ZooKeeper was restored, and the controller cannot compare the "
+        "logs.";
+    problem.advice =
+        "Start a Quokka broker of a release after 0.4.0, which takes the controller role.";
+    return problem;
+  }
   if (!gone.empty()) {
     problem.cause +=
         " Its in-sync replicas are on " + brokers_text(gone) + ", not registered in ZooKeeper.";

@@ -25,7 +25,7 @@ std::optional<PartitionHarm> harm_of(const ClusterView& view, const PartitionVie
 
   const PartitionState state = state_of(view, partition, min_insync_replicas);
   if (state == PartitionState::offline) {
-    // A partition that has never had a leader has an empty ISR.
+    // A partition that has never had a leader, or waits after a restore, has an empty ISR.
     const PartitionHarm found =
         blame(Harm::offline, partition.isr.empty() ? partition.replicas : partition.isr);
     if (found.cause != RootCause::replica_behind) return found;

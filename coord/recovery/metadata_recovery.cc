@@ -62,18 +62,21 @@ bool raise_leader_epoch(const TopicPartition& tp, const StoredZnode& znode,
   return true;
 }
 
-void add_restore_mark(const TopicPartition& tp, const znodes::Topic& topic,
+// Returns false if the state has the mark already, or cannot be parsed.
+bool add_restore_mark(const TopicPartition& tp, const znodes::Topic& topic,
                       const StoredZnode& parent, const StoredZnode& znode, std::vector<ZkOp>& ops) {
   Result<znodes::PartitionState> state =
       znode.exists ? znodes::parse_partition_state(tp, znode.data.value_or(""))
                    : znodes::PartitionState{.leader_epoch = topic.first_leader_epoch,
                                             .isr = topic.partitions.at(tp.partition)};
-  if (!state || state->eligibility.is_restored || state->leader_epoch.value == INT32_MAX) return;
+  if (!state || state->eligibility.is_restored || state->leader_epoch.value == INT32_MAX)
+    return false;
   state->leader = BrokerId(-1);
   state->leader_epoch = state->leader_epoch.next();
   state->eligibility = {.outage_epoch = state->eligibility.outage_epoch, .is_restored = true};
   if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
   ops.push_back(znode.put(znodes::encode(*state)));
+  return true;
 }
 
 }  // namespace
@@ -252,7 +255,7 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
 
   const znodes::Topic before = *stored;
   if (stored->id.is_zero()) stored->id = topic.id;
-  std::vector<std::string> added;
+  std::vector<std::string> added, marked;
   std::vector<ZkOp> states;
   auto read = now.begin() + 6;
   bool has_leaders = false;
@@ -262,8 +265,9 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     const StoredZnode& parent = *read++;
     const StoredZnode& state = *read++;
     std::vector<BrokerId>& replicas = stored->partitions[index];
-    if (marks && !replicas.empty())
-      add_restore_mark({topic.name, index}, *stored, parent, state, states);
+    if (marks && !replicas.empty() &&
+        add_restore_mark({topic.name, index}, *stored, parent, state, states))
+      marked.push_back(std::to_string(index.value));
     if (std::ranges::count(replicas, logs_.broker) > 0) continue;
     if (replicas.empty()) add_restored_state(parent, state, logs_.broker, states);
     if (!replicas.empty() && generation_.is_applied &&
@@ -273,6 +277,9 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     added.push_back(std::to_string(index.value));
   }
   if (*stored == before && states.empty()) return ops;
+  if (!marked.empty())
+    settings_.report("Take topic " + topic.name + ", partitions " + joined(marked, ",") +
+                     ", offline until the logs are compared.");
   if (!added.empty())
     settings_.report("Add broker " + std::to_string(logs_.broker.value) +
                      " to the replicas of topic " + topic.name + ", partitions " +

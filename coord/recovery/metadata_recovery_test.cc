@@ -105,6 +105,10 @@ TEST_F(MetadataRecoveryTest, TheToolLeavesNoStateFromWhichKafkaCouldElect) {
   const std::string backed_up =
       R"({"controller_epoch":2,"leader":1,"version":1,"leader_epoch":4,"isr":[1,2]})";
   zookeeper_.put(state_path_, backed_up);
+  std::string plan;
+  ASSERT_TRUE(run({"c1", BrokerId(1), {{{"orders", kOrdersId}, {{kFirst}}}}},
+                  {.executes = false, .report = [&](const std::string& line) { plan += line; }}));
+  EXPECT_NE(plan.find("Take topic orders, partitions 0, offline"), std::string::npos) << plan;
   for (const int32_t broker : {1, 2}) ASSERT_TRUE(recover(broker));
   EXPECT_EQ(zookeeper_.data(state_path_),
             R"({"controller_epoch":2,"leader":-1,"version":1,"leader_epoch":5,"isr":[],)"

@@ -40,7 +40,7 @@ struct PartitionState {
   BrokerId leader{-1};  // -1: none; the in-sync set then keeps its last members
   LeaderEpoch leader_epoch{0};
   ControllerEpoch controller_epoch{0};
-  std::vector<BrokerId> isr;
+  std::vector<BrokerId> isr;  // stored as empty while Eligibility::is_restored is set
   LeaderRecoveryState leader_recovery_state = LeaderRecoveryState::recovered;
   // Kafka and earlier releases ignore these keys, and drop them when they write the znode.
   Eligibility eligibility{};

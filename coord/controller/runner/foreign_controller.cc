@@ -27,7 +27,7 @@ bool may_have_restore_mark(const ClusterView& view, const znodes::Generation& ge
 
 // The epoch is read first, so a later election changes its version and keeps /controller.
 void ControllerRunner::Shell::replace_if_foreign(const ZnodeStat& controller) {
-  if (controller.czxid == own_election_zxid_) return;
+  if (controller.czxid == own_election_zxid_ || ports_.loop.now() < next_replacement_at_) return;
   const auto decide = [](Shell& self, const Result<StoredZnodes>& now) {
     if (!now || !self.registered_ || self.electing_ || self.is_unreachable()) return;
     const StoredZnode &epoch = (*now)[0], &holder = (*now)[1], &run = (*now)[2];

@@ -13,14 +13,19 @@ class ForeignControllerTest : public testing::Test {
  protected:
   ForeignControllerTest() {
     cluster_.zookeeper.put(std::string(znodes::kControllerEpoch), "1");
-    kafka_.create(std::string(znodes::kController), R"({"version":1,"brokerid":9,"timestamp":"1"})",
-                  CreateMode::ephemeral, [](ZkOutcome, const std::string&) {});
+    let_kafka_stand();
     cluster_.create_topic("t", {{1, 2, 3}});
     for (const int32_t id : {1, 2}) cluster_.start(id);
   }
-  void store_generation(bool is_confirmed) {
+  void let_kafka_stand() {
+    kafka_.create(std::string(znodes::kController), R"({"version":1,"brokerid":9,"timestamp":"1"})",
+                  CreateMode::ephemeral, [this](ZkOutcome outcome, const std::string&) {
+                    if (outcome == ZkOutcome::ok) ++kafka_terms_;
+                  });
+  }
+  void store_generation(bool is_finished) {
     cluster_.zookeeper.put(std::string(znodes::kGeneration),
-                           znodes::encode(znodes::Generation{1, {}, {}, true, is_confirmed}));
+                           znodes::encode(znodes::Generation{1, {}, {}, is_finished, is_finished}));
   }
   // Kafka writes none of Quokka's keys.
   void publish_leaderless_state(const std::vector<BrokerId>& isr) {
@@ -38,6 +43,7 @@ class ForeignControllerTest : public testing::Test {
 
   RunnerCluster cluster_;
   FakeSession kafka_{cluster_.zookeeper, cluster_.loop};
+  int kafka_terms_ = 0;
 };
 
 TEST_F(ForeignControllerTest, ItStaysDuringAnOrdinaryOutage) {
@@ -65,6 +71,17 @@ TEST_F(ForeignControllerTest, ARestoreMarkOutlastsItAlsoAfterTheConfirmation) {
   cluster_.kill(cluster_.controller());
   EXPECT_TRUE(cluster_.state("t", 0).eligibility.is_restored) << "the successor has remembered it";
   EXPECT_EQ(cluster_.state("t", 0).isr.size(), 3u);
+}
+
+TEST_F(ForeignControllerTest, ABrokerWhoseWritesFailReplacesItOnlyOnceAMinute) {
+  cluster_.stop(2);
+  store_generation(false);
+  cluster_.zookeeper.set_data_bytes_max(90);  // too small for a marked state
+  for (int step = 0; step < 1000; ++step) {
+    cluster_.loop.advance(Duration::millis(100));
+    let_kafka_stand();
+  }
+  EXPECT_EQ(kafka_terms_, 3);
 }
 
 TEST_F(ForeignControllerTest, AnEarlierReleaseIsReplacedOnlyIfThereWasARestore) {

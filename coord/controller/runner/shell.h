@@ -68,6 +68,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
  private:
   static constexpr Duration kAuditInterval = Duration::seconds(5);
   static constexpr Duration kElectionPause = Duration::seconds(1);
+  // A broker that has failed as the controller leaves a foreign one alone for this long.
+  static constexpr Duration kReplacementPause = Duration::seconds(60);
   // After all in-sync replicas of a partition failed, the controller waits twice this long for those that are not back.
   static constexpr Duration kLogsAwaitedHalf = Duration::millis(2500);
   static constexpr Duration kHurriedPreparation = Duration::millis(200);
@@ -240,6 +242,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   int64_t own_election_zxid_ = -1;  // of the latest controller that is known not to be foreign
   // The version of /controller_epoch in which the next attempt to win also removes /controller.
   std::optional<int32_t> foreign_epoch_version_;
+  MonoTime next_replacement_at_;
   std::optional<int32_t> generation_to_apply_;  // until the first event of the term is over
   bool must_check_successor_ = false;  // from an election until another controller is known to have another epoch
   std::shared_ptr<ClusterReader> reader_;

@@ -314,6 +314,7 @@ void ControllerRunner::Shell::give_up(const std::string& why, ZkOutcome outcome)
   log_error("Broker {} cannot be the controller now, and stands for election again: {}", config_.controller.id, why);
   const bool was_active = is_active();
   resign("it gives up");
+  if (was_active) next_replacement_at_ = ports_.loop.now() + kReplacementPause;
   if (was_active) ports_.session.remove(std::string(znodes::kController), kAnyVersion, [](ZkOutcome) {});
   electing_ = true;  // until the pause is over
   term_.call_after(kElectionPause, in_term([](Shell& self) {

@@ -132,10 +132,10 @@ Status recover(const Options& options) {
           await<Status>(**session, [&](auto done) { recovery.run(std::move(done)); });
       !recovered)
     return recovered;
+  std::cout << "After these changes, only a broker of this release can compare the logs and elect "
+               "their leaders.\n";
   if (executes)
-    std::cout << "ZooKeeper now lists every log of broker " << logs->broker.value << ".\n"
-              << "Start a broker of this release, because only its controller can compare the "
-                 "logs and elect leaders.\n";
+    std::cout << "ZooKeeper now lists every log of broker " << logs->broker.value << ".\n";
   else
     std::cout << "Nothing was changed. Add --execute to make these changes.\n";
   return {};
