@@ -319,9 +319,10 @@ class GapAfterCrashTest : public ::testing::Test {
     EXPECT_TRUE(broker_.partition()->follower().append_fetched(
         LeaderEpoch(1), testing::leader_batches(20, 5, 1), Offset(8), Offset(0)));
   }
+  // Writing the file directly would use the name of kRunWitness.
   void checkpoint(const std::string& name, int64_t offset) {
-    broker_.write("/data/" + name + "-offset-checkpoint",
-                  encode_offset_checkpoint({{kPartition, Offset(offset)}}));
+    broker_.write("/data/new", encode_offset_checkpoint({{kPartition, Offset(offset)}}));
+    ASSERT_TRUE(broker_.disk.rename("/data/new", "/data/" + name + "-offset-checkpoint"));
   }
   int64_t purged_end_with(int64_t high_watermark, int64_t recovery_point) {
     checkpoint("replication", high_watermark);

@@ -266,6 +266,7 @@ inline std::string RunnerCluster::receive_metadata(Node& node, Bytes bytes, int1
       each.partition_epoch = PartitionEpoch(partition.zk_version);
       each.isr.assign(partition.isr.begin(), partition.isr.end());
       each.recovering = partition.is_recovering;
+      each.eligibility.is_restored = partition.is_restored;
       view.partitions.push_back(each);
       line << " " << topic.topic_name << "-" << partition.partition_index << "=" << partition.leader;
     }
