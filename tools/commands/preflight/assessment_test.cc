@@ -281,6 +281,16 @@ TEST_F(PreflightTest, BadHealthBlocksTheTakeOverButNotTheWayBack) {
   EXPECT_THAT(outline(), testing::StartsWith("check 1234, start 4, wait, stop 3, start 3, wait"));
 }
 
+TEST_F(PreflightTest, ARestoreOfZookeeperBlocksTheWayBackUntilItIsComplete) {
+  go_back({3, 9}, KafkaRelease{3, 9});
+  cluster().has_unconfirmed_restore = true;
+  EXPECT_THAT(findings(), ElementsAre("error restore-unconfirmed: cluster"));
+  cluster().has_unconfirmed_restore = false;
+  place({1, 2}, {});
+  EXPECT_THAT(findings(), ElementsAre("error restore-incomplete: orders-0"));
+  EXPECT_EQ(assessed().verdict, Verdict::blocked);
+}
+
 TEST_F(PreflightTest, AGapIsNeverReady) {
   facts_.gaps.push_back({"topic orders", "Denied.", ""});
   EXPECT_EQ(assessed().verdict, Verdict::incomplete);

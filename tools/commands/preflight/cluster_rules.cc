@@ -32,6 +32,11 @@ void check_health(const ClusterFacts& cluster, const Intent& intent, const Route
   const ClusterView& view = *cluster.view;
   if (!view.is_live(view.controller()))
     problems.push_back(fault("no-controller", "cluster", "The cluster has no controller.", repair));
+  if (cluster.has_unconfirmed_restore)
+    problems.push_back(
+        error("restore-unconfirmed", "cluster",
+              "ZooKeeper was restored, and Kafka would apply the retention of the backup.",
+              "Check the configs, and run `quokka confirm-restore`."));
   for (const BrokerId id : route.down)
     problems.push_back(
         fault("broker-down", subject_of(id), "The broker has replicas, but it is not running.",
@@ -42,7 +47,13 @@ void check_health(const ClusterFacts& cluster, const Intent& intent, const Route
                                "The log directory " + path + " is offline.", repair));
   view.for_each_topic([&](const TopicView& topic) {
     for (const PartitionView& each : topic.partitions) {
-      if (!view.is_live(each.leader))
+      if (intent.is_back && each.leader == kNoLeader && each.isr.empty())
+        problems.push_back(error("restore-incomplete",
+                                 subject_of_partition({topic.name, each.index}),
+                                 "The partition waits for the comparison of its logs after a "
+                                 "restore of ZooKeeper. Kafka cannot compare them.",
+                                 repair));
+      else if (!view.is_live(each.leader))
         problems.push_back(fault("offline", subject_of_partition({topic.name, each.index}),
                                  "The partition has no leader.", repair));
       else if (each.isr.size() < each.replicas.size())

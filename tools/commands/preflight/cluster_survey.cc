@@ -15,6 +15,7 @@
 #include "protocol/messages/list_partition_reassignments.h"
 #include "tools/cli/client_tool.h"
 #include "tools/commands/balance/balancer_client.h"
+#include "tools/commands/explanations.h"
 #include "tools/commands/link/link_client.h"
 #include "tools/commands/metadata_view.h"
 #include "tools/commands/preflight/findings.h"
@@ -77,6 +78,7 @@ class ClusterSurvey {
     if (intent.is_back) {
       read_balancer();
       read_links();
+      read_restore();
       read_group_configs();
     }
     find_hidden_topics();
@@ -280,6 +282,15 @@ class ClusterSurvey {
       cluster_.links = std::move(report->links);
     else if (report.code() != ErrorCode::UNSUPPORTED_VERSION)
       add_gap("cluster", "The links", report.error(), kDescribeCluster);
+  }
+
+  void read_restore() {
+    if (std::ranges::count(cluster_.brokers, BrokerKind::quokka, &BrokerFacts::kind) == 0) return;
+    const Result<Explanations> report = ask_why(client_, {});
+    if (!report)
+      return add_gap("cluster", "A restore of ZooKeeper", report.error(), kDescribeCluster);
+    cluster_.has_unconfirmed_restore =
+        std::ranges::count(report->problems, "restore-unconfirmed", &Problem::kind) > 0;
   }
 
   void read_balancer() {

@@ -72,6 +72,7 @@ struct ClusterFacts {
   std::vector<TopicPartition> reassignments;
   std::optional<BalanceReport> balancer;  // only for the way back, if the controller has one
   std::vector<links::LinkReport> links;   // only for the way back, and without lag
+  bool has_unconfirmed_restore = false;   // only for the way back
 };
 
 // One entry of log.dirs.
