@@ -31,6 +31,30 @@ class PostingWaiter final : public FetchWaiter {
   const std::function<void()> task_;
 };
 
+std::string advice_for_awaited(const znodes::Generation& generation, const ClusterView& view) {
+  std::vector<BrokerId> stopped, unscanned;
+  for (const BrokerId id : generation.awaited()) {
+    if (!view.is_live(id)) stopped.push_back(id);
+    if (!generation.scanned.contains(id)) unscanned.push_back(id);
+  }
+  std::vector<std::string> steps;
+  if (!unscanned.empty())
+    steps.push_back(
+        "Kafka and releases up to 0.4.0 cannot report their logs. If that applies to " +
+        brokers_text(unscanned) +
+        ", stop all brokers of the cluster, beginning with those. Run `quokka recover-metadata "
+        "--config FILE --execute` on each of those, and start them last.");
+  if (!stopped.empty()) steps.push_back("Start " + brokers_text(stopped) + ".");
+  steps.emplace_back(
+      "Repeat the lost config changes before you start Kafka or a release up to 0.4.0.");
+  if (!stopped.empty())
+    steps.emplace_back(
+        "To go on without a broker that is lost, run kafka-leader-election.sh --bootstrap-server "
+        "HOST:PORT --election-type unclean --all-topic-partitions once, and add --force when you "
+        "run `quokka confirm-restore --execute`.");
+  return joined(steps, " ");
+}
+
 }  // namespace
 
 RecoverySubsystem::RecoverySubsystem(NodeContext& context)
@@ -315,15 +339,7 @@ Problems RecoverySubsystem::restore_problems() const {
         {"restore-awaits-brokers", Severity::error, subject, std::nullopt,
          "Since ZooKeeper was restored, the logs of " + brokers_text(awaited) +
              " have not been reported. They may have topics and records that no other broker has.",
-         "Start " + brokers_text(awaited) +
-             ". Repeat the lost config changes before you start Kafka or a release up to 0.4.0" +
-             (std::ranges::includes(generation_.scanned, awaited)
-                  ? ""
-                  : ". If there are such brokers, first stop them and then the others, and run "
-                    "`quokka recover-metadata --config FILE --execute` on each of them") +
-             ". To go on without a broker that is lost, run kafka-leader-election.sh "
-             "--bootstrap-server HOST:PORT --election-type unclean --all-topic-partitions "
-             "once, and add --force when you run `quokka confirm-restore --execute`."});
+         advice_for_awaited(generation_, *context_.view().get())});
   return found;
 }
 

@@ -129,9 +129,10 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
   if (!partition.offline_replicas.empty())
     problem.cause += " It lacks the log of " + brokers_text(partition.offline_replicas) + ".";
   problem.advice =
-      "Start all brokers. Kafka and releases up to 0.4.0 first need `quokka recover-metadata` and "
-      "the lost config changes. If a broker is lost for good, or if all are running but no log has "
-      "the records of all others, run kafka-leader-election.sh --bootstrap-server HOST:PORT "
+      "If the logs of a broker have not been reported (restore-awaits-brokers), follow that advice "
+      "first, because it may have the best log. Start all replicas. If a broker is lost for good, "
+      "or if all are running but no log has the records of all others, run "
+      "kafka-leader-election.sh --bootstrap-server HOST:PORT "
       "--election-type unclean --topic " +
       name.topic + " --partition " + std::to_string(name.partition.value) + ".";
   if (partition.offline_replicas == partition.replicas)

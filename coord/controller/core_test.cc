@@ -680,6 +680,7 @@ TEST(ControllerCore, H21TheMostCompleteLogLeadsWhenLogsAreNewerThanTheState) {
   const LeaderEpoch stored = cluster.at(0).leader_epoch;
   cluster.tell_end(3, 9, 9, 900);
   EXPECT_EQ(cluster.at(0).leader, BrokerId(-1)) << "any of the others may have more";
+  EXPECT_GT(cluster.at(0).leader_epoch, LeaderEpoch(9)) << "Kafka would elect in the next one";
   EXPECT_LT(cluster.line_of("leader-and-isr to 1@101"), cluster.lines.size()) << "they are asked";
   cluster.tell_end(1, stored.value, stored.value, 950);
   EXPECT_EQ(cluster.at(0).leader, BrokerId(-1));

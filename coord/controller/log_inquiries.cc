@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coord/znodes/restore_mark.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
@@ -270,7 +271,8 @@ std::optional<LeaderAndIsr> LogInquiries::decide(const TopicPartition& tp, bool 
   if (state.leader.value < 0 && state.eligibility.is_restored == is_restored) return std::nullopt;
   LeaderAndIsr none = state;
   none.leader = kNoLeader;
-  none.leader_epoch = state.leader_epoch.next();
+  none.leader_epoch =
+      is_restored ? znodes::epoch_of_restore_mark(state.leader_epoch) : state.leader_epoch.next();
   return none;
 }
 

@@ -5,6 +5,7 @@
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/recovery.h"
+#include "coord/znodes/restore_mark.h"
 #include "coord/znodes/topic.h"
 
 #include <functional>
@@ -64,11 +65,46 @@ void fill_gaps(ZookeeperSession& session, std::vector<std::string> topics,
       });
 }
 
+// A broker that runs is not lost, and may have the best log of a partition that does not list it.
+Status check_none_runs(const znodes::Generation& generation, const StoredZnodes& registrations) {
+  std::vector<BrokerId> running;
+  auto registration = registrations.begin();
+  for (const BrokerId id : generation.awaited())
+    if (registration++->exists && !generation.scanned.contains(id)) running.push_back(id);
+  if (running.empty()) return {};
+  return invalid_request("The restore was not confirmed, because the logs of " +
+                         brokers_text(running) +
+                         " have not been reported. Follow the advice of `quokka explain`. A "
+                         "broker that you want to give up must be stopped first.");
+}
+
+void give_up_brokers(ZookeeperSession& session, const znodes::Generation& generation,
+                     Function<void(Status)> done) {
+  std::vector<std::string> paths;
+  for (const BrokerId id : generation.awaited()) paths.push_back(znodes::broker_path(id));
+  auto fill = [&session, generation,
+               done = std::move(done)](const Result<StoredZnodes>& registrations) mutable {
+    if (!registrations) return done(registrations.error());
+    if (const Status status = check_none_runs(generation, *registrations); !status)
+      return done(status);
+    session.get_children(
+        std::string(znodes::kTopics), Watch::no,
+        [&session, lost = generation.awaited(), done = std::move(done)](
+            ZkOutcome outcome, std::vector<std::string> topics, const ZnodeStat&) mutable {
+          if (outcome != ZkOutcome::ok)
+            return done(zookeeper_error("list", znodes::kTopics, outcome));
+          fill_gaps(session, std::move(topics), lost, std::move(done));
+        });
+  };
+  read_znodes(session, paths, std::move(fill));
+}
+
 }  // namespace
 
 void add_restored_state(const StoredZnode& parent, const StoredZnode& znode, BrokerId replica,
                         std::vector<ZkOp>& ops) {
   znodes::PartitionState state;
+  state.leader_epoch = znodes::epoch_of_restore_mark(state.leader_epoch);
   state.isr = {replica};
   state.eligibility.is_restored = true;
   if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
@@ -113,14 +149,7 @@ void confirm_restore(ZookeeperSession& session, int32_t generation, Function<voi
     if (!stored || stored->number != generation || stored->is_confirmed ||
         stored->awaited().empty())
       return confirm({});
-    session.get_children(
-        std::string(znodes::kTopics), Watch::no,
-        [&session, lost = stored->awaited(), confirm = std::move(confirm)](
-            ZkOutcome outcome, std::vector<std::string> topics, const ZnodeStat&) mutable {
-          if (outcome != ZkOutcome::ok)
-            return confirm(zookeeper_error("list", znodes::kTopics, outcome));
-          fill_gaps(session, std::move(topics), lost, std::move(confirm));
-        });
+    give_up_brokers(session, *stored, std::move(confirm));
   };
   read_znodes(session, {std::string(znodes::kGeneration)}, std::move(give_up));
 }

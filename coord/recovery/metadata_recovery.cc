@@ -10,6 +10,7 @@
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/removed_replica.h"
+#include "coord/znodes/restore_mark.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
 
@@ -72,7 +73,7 @@ bool add_restore_mark(const TopicPartition& tp, const znodes::Topic& topic,
   if (!state || state->eligibility.is_restored || state->leader_epoch.value == INT32_MAX)
     return false;
   state->leader = BrokerId(-1);
-  state->leader_epoch = state->leader_epoch.next();
+  state->leader_epoch = znodes::epoch_of_restore_mark(state->leader_epoch);
   state->eligibility = {.outage_epoch = state->eligibility.outage_epoch, .is_restored = true};
   if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
   ops.push_back(znode.put(znodes::encode(*state)));
@@ -161,7 +162,9 @@ void MetadataRecovery::recover_cluster_id() {
     return Error{ErrorCode::INCONSISTENT_CLUSTER_ID,
                  "The log directories belong to cluster " + logs_.cluster_id +
                      ", but ZooKeeper has cluster " + *stored +
-                     ". Check zookeeper.connect and its chroot."};
+                     ". Check zookeeper.connect and its chroot. If you have emptied this ZooKeeper "
+                     "and then started Kafka, that has written the new id. In that case, delete "
+                     "the znode /cluster/id."};
   };
   edit({std::string(znodes::kClusterId)}, change, then(&MetadataRecovery::create_paths));
 }
@@ -284,6 +287,10 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     settings_.report("Add broker " + std::to_string(logs_.broker.value) +
                      " to the replicas of topic " + topic.name + ", partitions " +
                      joined(added, ",") + ".");
+  if (has_leaders && !settings_.stamp)
+    settings_.report("WARNING: Leaders of topic " + topic.name +
+                     " were elected without these logs. Kafka deletes the records that its leader "
+                     "lacks, so copy this topic's directories before you start Kafka.");
   if (*stored != before) ops->push_back(znode.put(znodes::encode(*stored)));
   if (!states.empty() && (!znode.exists || znode.stat.children == 0))
     ops->push_back(ZkOp::create(znodes::topic_partitions_path(topic.name), std::nullopt));

@@ -77,6 +77,7 @@ TEST_F(MetadataRecoveryTest, EachBrokerAddsItselfOnceAndNobodyLeads) {
   EXPECT_EQ(generation().awaited(), both_);
   EXPECT_FALSE(zookeeper_.has("/controller_epoch"));
   EXPECT_EQ(state().leader, BrokerId(-1));
+  EXPECT_EQ(state().leader_epoch, LeaderEpoch(1'000'000));
   EXPECT_EQ(configs().at("retention.ms"), "-1");
   EXPECT_GE(znodes::parse_producer_id_block(*zookeeper_.data(std::string(znodes::kProducerIdBlock)))
                 ->last,
@@ -111,7 +112,7 @@ TEST_F(MetadataRecoveryTest, TheToolLeavesNoStateFromWhichKafkaCouldElect) {
   EXPECT_NE(plan.find("Take topic orders, partitions 0, offline"), std::string::npos) << plan;
   for (const int32_t broker : {1, 2}) ASSERT_TRUE(recover(broker));
   EXPECT_EQ(zookeeper_.data(state_path_),
-            R"({"controller_epoch":2,"leader":-1,"version":1,"leader_epoch":5,"isr":[],)"
+            R"({"controller_epoch":2,"leader":-1,"version":1,"leader_epoch":1000004,"isr":[],)"
             R"("quokka_restored_isr":[1,2]})");
 
   mark_generation_applied(session_, 1);
@@ -190,6 +191,26 @@ TEST_F(MetadataRecoveryTest, TheConfirmationLeavesNoGapForThePartitionOfALostBro
   ASSERT_TRUE(await([&](auto done) { confirm_restore(session_, 1, done); }));
   EXPECT_EQ(topic().partitions[kFirst], std::vector{BrokerId(2)});
   EXPECT_TRUE(state().eligibility.is_restored);
+}
+
+TEST_F(MetadataRecoveryTest, OnlyAStoppedBrokerIsGivenUpAndItsLateScanWarns) {
+  const auto confirm = [this] {
+    return await([&](auto done) { confirm_restore(session_, 1, done); });
+  };
+  restore_backup();
+  ASSERT_TRUE(start(1));
+  mark_generation_applied(session_, 1);
+  zookeeper_.put(znodes::broker_path(BrokerId(2)), "{}");
+  EXPECT_EQ(confirm().code(), ErrorCode::INVALID_REQUEST);
+  zookeeper_.erase(znodes::broker_path(BrokerId(2)));
+  ASSERT_TRUE(confirm());
+
+  zookeeper_.put(state_path_, znodes::encode(znodes::PartitionState{.leader = BrokerId(1),
+                                                                    .isr = {BrokerId(1)}}));
+  std::string plan;
+  ASSERT_TRUE(run({"c1", BrokerId(2), {{{"orders", kOrdersId}, {{kFirst}}}}},
+                  {.report = [&](const std::string& line) { plan += line; }}));
+  EXPECT_NE(plan.find("elected without these logs"), std::string::npos) << plan;
 }
 
 TEST_F(MetadataRecoveryTest, TheStateOfAnUnassignedPartitionIsReplaced) {

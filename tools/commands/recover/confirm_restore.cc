@@ -26,7 +26,8 @@ ToolUsage usage() {
        command_config_option(),
        {"execute", Argument::NONE, "Confirm the restore. Without it, only the plan is printed."},
        {"force", Argument::NONE,
-        "Confirm although brokers are missing or the plan is incomplete."}}};
+        "Confirm although brokers are missing or the plan is incomplete. Partitions that do not "
+        "list a missing broker as a replica then get leaders without its records."}}};
 }
 
 struct RestorePlan {
@@ -135,8 +136,11 @@ Status run(const Options& options, BlockingClient& client) {
                     : "")
             << std::flush;
   const std::string caution =
-      "More may be deleted than this plan shows. Start the missing brokers and fix the problems "
-      "above, or add --force.";
+      std::string(
+          "More may be deleted than this plan shows. Fix the problems above, or add --force.") +
+      (plan->awaited.empty() ? ""
+                             : " That gives up the missing brokers: topics and replicas that are "
+                               "newer than the backup get leaders without their records.");
   if (!options.has("execute")) {
     if (is_incomplete) std::cout << caution << "\n";
     std::cout << "Nothing was changed. Check the topics and their configs, then add --execute.\n";
