@@ -44,10 +44,11 @@ std::string advice_for_awaited(const znodes::Generation& generation, const Clust
         brokers_text(unscanned) +
         ", stop all brokers of the cluster, beginning with those. Run `quokka recover-metadata "
         "--config FILE --execute` on each of those, and start them last.");
-  if (!stopped.empty()) steps.push_back("Start " + brokers_text(stopped) + ".");
   steps.emplace_back(
       "Repeat the lost config changes before you start Kafka or a release up to 0.4.0.");
-  if (!stopped.empty())
+  if (!stopped.empty()) steps.push_back("Start " + brokers_text(stopped) + ".");
+  // The election would pass over the logs of a broker that is not lost.
+  if (!stopped.empty() && std::ranges::includes(stopped, unscanned))
     steps.emplace_back(
         "To go on without a broker that is lost, run kafka-leader-election.sh --bootstrap-server "
         "HOST:PORT --election-type unclean --all-topic-partitions once, and add --force when you "

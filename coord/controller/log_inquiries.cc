@@ -271,8 +271,10 @@ std::optional<LeaderAndIsr> LogInquiries::decide(const TopicPartition& tp, bool 
   if (state.leader.value < 0 && state.eligibility.is_restored == is_restored) return std::nullopt;
   LeaderAndIsr none = state;
   none.leader = kNoLeader;
-  none.leader_epoch =
-      is_restored ? znodes::epoch_of_restore_mark(state.leader_epoch) : state.leader_epoch.next();
+  none.leader_epoch = state.leader_epoch.next();
+  if (is_restored)
+    none.leader_epoch = znodes::epoch_of_restore_mark(
+        state.leader_epoch, znodes::variation_of_generation(generation_.number));
   return none;
 }
 

@@ -37,8 +37,9 @@ void set_generation_flag(ZookeeperSession& session, int32_t number, bool znodes:
 }
 
 Result<std::vector<ZkOp>> add_missing_partitions(const std::string& name,
-                                                 const std::vector<BrokerId>& lost,
+                                                 const znodes::Generation& generation,
                                                  const StoredZnodes& now) {
+  const std::vector<BrokerId> lost = generation.awaited();
   std::vector<ZkOp> ops;
   Result<znodes::Topic> topic = znodes::parse_topic(name, now[0].data.value_or(""));
   if (!topic || topic->partitions.empty()) return ops;
@@ -47,22 +48,23 @@ Result<std::vector<ZkOp>> add_missing_partitions(const std::string& name,
     if (topic->partitions.try_emplace(index, lost).second)
       add_restored_state({znodes::partition_path(name, index), false, {}, {}},
                          {znodes::partition_state_path(name, index), false, {}, {}}, lost.front(),
-                         ops);
+                         znodes::variation_of_generation(generation.number), ops);
   if (!ops.empty()) ops.push_back(now[0].put(znodes::encode(*topic)));
   return ops;
 }
 
 void fill_gaps(ZookeeperSession& session, std::vector<std::string> topics,
-               const std::vector<BrokerId>& lost, Function<void(Status)> done) {
+               const znodes::Generation& generation, Function<void(Status)> done) {
   if (topics.empty()) return done({});
   const std::string name = std::move(topics.back());
   topics.pop_back();
-  edit_znodes(
-      session, {znodes::topic_path(name)}, std::bind_front(add_missing_partitions, name, lost),
-      [&session, topics = std::move(topics), lost,
-       done = std::move(done)](const Status& status) mutable {
-        status ? fill_gaps(session, std::move(topics), lost, std::move(done)) : done(status);
-      });
+  edit_znodes(session, {znodes::topic_path(name)},
+              std::bind_front(add_missing_partitions, name, generation),
+              [&session, topics = std::move(topics), generation,
+               done = std::move(done)](const Status& status) mutable {
+                status ? fill_gaps(session, std::move(topics), generation, std::move(done))
+                       : done(status);
+              });
 }
 
 // A broker that runs is not lost, and may have the best log of a partition that does not list it.
@@ -89,11 +91,11 @@ void give_up_brokers(ZookeeperSession& session, const znodes::Generation& genera
       return done(status);
     session.get_children(
         std::string(znodes::kTopics), Watch::no,
-        [&session, lost = generation.awaited(), done = std::move(done)](
+        [&session, generation, done = std::move(done)](
             ZkOutcome outcome, std::vector<std::string> topics, const ZnodeStat&) mutable {
           if (outcome != ZkOutcome::ok)
             return done(zookeeper_error("list", znodes::kTopics, outcome));
-          fill_gaps(session, std::move(topics), lost, std::move(done));
+          fill_gaps(session, std::move(topics), generation, std::move(done));
         });
   };
   read_znodes(session, paths, std::move(fill));
@@ -102,9 +104,9 @@ void give_up_brokers(ZookeeperSession& session, const znodes::Generation& genera
 }  // namespace
 
 void add_restored_state(const StoredZnode& parent, const StoredZnode& znode, BrokerId replica,
-                        std::vector<ZkOp>& ops) {
+                        uint64_t variation, std::vector<ZkOp>& ops) {
   znodes::PartitionState state;
-  state.leader_epoch = znodes::epoch_of_restore_mark(state.leader_epoch);
+  state.leader_epoch = znodes::epoch_of_restore_mark(state.leader_epoch, variation);
   state.isr = {replica};
   state.eligibility.is_restored = true;
   if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));

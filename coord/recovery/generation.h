@@ -30,8 +30,8 @@ void confirm_restore(ZookeeperSession& session, int32_t generation, Function<voi
 void check_all_topics_known(ZookeeperSession& session, Function<void(Status)> done);
 
 // Appends the operations that create a leaderless state, which makes the controller compare the
-// logs.
+// logs. `variation` is passed to epoch_of_restore_mark().
 void add_restored_state(const StoredZnode& parent, const StoredZnode& znode, BrokerId replica,
-                        std::vector<ZkOp>& ops);
+                        uint64_t variation, std::vector<ZkOp>& ops);
 
 }  // namespace quokka

@@ -65,7 +65,8 @@ bool raise_leader_epoch(const TopicPartition& tp, const StoredZnode& znode,
 
 // Returns false if the state has the mark already, or cannot be parsed.
 bool add_restore_mark(const TopicPartition& tp, const znodes::Topic& topic,
-                      const StoredZnode& parent, const StoredZnode& znode, std::vector<ZkOp>& ops) {
+                      const StoredZnode& parent, const StoredZnode& znode, uint64_t variation,
+                      std::vector<ZkOp>& ops) {
   Result<znodes::PartitionState> state =
       znode.exists ? znodes::parse_partition_state(tp, znode.data.value_or(""))
                    : znodes::PartitionState{.leader_epoch = topic.first_leader_epoch,
@@ -73,7 +74,7 @@ bool add_restore_mark(const TopicPartition& tp, const znodes::Topic& topic,
   if (!state || state->eligibility.is_restored || state->leader_epoch.value == INT32_MAX)
     return false;
   state->leader = BrokerId(-1);
-  state->leader_epoch = znodes::epoch_of_restore_mark(state->leader_epoch);
+  state->leader_epoch = znodes::epoch_of_restore_mark(state->leader_epoch, variation);
   state->eligibility = {.outage_epoch = state->eligibility.outage_epoch, .is_restored = true};
   if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
   ops.push_back(znode.put(znodes::encode(*state)));
@@ -269,10 +270,10 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     const StoredZnode& state = *read++;
     std::vector<BrokerId>& replicas = stored->partitions[index];
     if (marks && !replicas.empty() &&
-        add_restore_mark({topic.name, index}, *stored, parent, state, states))
+        add_restore_mark({topic.name, index}, *stored, parent, state, settings_.random, states))
       marked.push_back(std::to_string(index.value));
     if (std::ranges::count(replicas, logs_.broker) > 0) continue;
-    if (replicas.empty()) add_restored_state(parent, state, logs_.broker, states);
+    if (replicas.empty()) add_restored_state(parent, state, logs_.broker, settings_.random, states);
     if (!replicas.empty() && generation_.is_applied &&
         raise_leader_epoch({topic.name, index}, state, states))
       has_leaders = true;

@@ -122,6 +122,25 @@ TEST_F(MetadataRecoveryTest, TheToolLeavesNoStateFromWhichKafkaCouldElect) {
   EXPECT_EQ(zookeeper_.data(state_path_), backed_up) << "an operator has elected this leader";
 }
 
+TEST_F(MetadataRecoveryTest, TwoRestoresOfOneBackupContinueInDifferentEpochs) {
+  std::set<LeaderEpoch> epochs;
+  for (const uint64_t random : {11u, 5'000u}) {
+    for (const bool has_state : {false, true}) {
+      for (const std::string& path : {state_path_, znodes::topic_path("orders")})
+        zookeeper_.erase(path);
+      if (has_state) {
+        ASSERT_TRUE(recover(1));
+        zookeeper_.put(state_path_, znodes::encode(znodes::PartitionState{
+                                        BrokerId(1), LeaderEpoch(4), {}, {BrokerId(1)}}));
+      }
+      ASSERT_TRUE(
+          run({"c1", BrokerId(1), {{{"orders", kOrdersId}, {{kFirst}}}}}, {.random = random}));
+      epochs.insert(state().leader_epoch);
+    }
+  }
+  EXPECT_EQ(epochs.size(), 4u);
+}
+
 TEST_F(MetadataRecoveryTest, TheFirstBrokerBeginsAGenerationThatAwaitsItsPeers) {
   EXPECT_FALSE(start(1)) << "an empty ZooKeeper may be the wrong one";
   EXPECT_TRUE(zookeeper_.writes().empty());

@@ -138,9 +138,10 @@ Status run(const Options& options, BlockingClient& client) {
   const std::string caution =
       std::string(
           "More may be deleted than this plan shows. Fix the problems above, or add --force.") +
-      (plan->awaited.empty() ? ""
-                             : " That gives up the missing brokers: topics and replicas that are "
-                               "newer than the backup get leaders without their records.");
+      (plan->awaited.empty()
+           ? ""
+           : " That gives up the unreported brokers, and works only if they are stopped. Topics "
+             "and replicas that are newer than the backup then get leaders without their records.");
   if (!options.has("execute")) {
     if (is_incomplete) std::cout << caution << "\n";
     std::cout << "Nothing was changed. Check the topics and their configs, then add --execute.\n";
