@@ -75,7 +75,10 @@ bool add_restore_mark(const TopicPartition& tp, const znodes::Topic& topic,
     return false;
   state->leader = BrokerId(-1);
   state->leader_epoch = znodes::epoch_of_restore_mark(state->leader_epoch, variation);
-  state->eligibility = {.outage_epoch = state->eligibility.outage_epoch, .is_restored = true};
+  state->eligibility = {.eligible = {},
+                        .last_known = {},
+                        .outage_epoch = state->eligibility.outage_epoch,
+                        .is_restored = true};
   if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
   ops.push_back(znode.put(znodes::encode(*state)));
   return true;
