@@ -488,9 +488,9 @@ void ReplicaFetchers::Fetcher::on_partition(const TopicPartition& name, Followed
     if (data.purged_end.value > 0)
       return truncate(name, followed, [](PartitionFollower& partition, LeaderEpoch epoch) { return partition.copy_again(epoch); });
     const EpochEnd leader{LeaderEpoch(data.diverging_epoch.epoch), data.diverging_epoch.end_offset};
-    return truncate(name, followed, [name, leader](PartitionFollower& partition, LeaderEpoch epoch) {
+    return truncate(name, followed, [name, leader, start = data.log_start_offset](PartitionFollower& partition, LeaderEpoch epoch) {
       const Offset end = partition.log_end();
-      const Status status = partition.truncate_diverging(epoch, leader);
+      const Status status = partition.truncate_diverging(epoch, leader, start);
       if (partition.log_end() < end)
         log_info("Truncated {} from offset {} to {}: its log diverges from the leader's log at leader epoch {}, which ends at offset {} there", name,
                  end, partition.log_end(), leader.epoch, leader.end_offset);

@@ -510,10 +510,19 @@ Status PartitionFollower::truncate_uncompacted(LeaderEpoch sent_under, Truncatio
   return kept ? truncate_without_copy(sent_under, widened) : kept;
 }
 
-Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) {
+Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd leader,
+                                             Offset leader_start) {
+  // Retention moves the start of the leader's first epoch, so the logs may diverge before it. After
+  // an unclean election, the records in between exist only here, and must be set aside too.
+  const bool may_diverge_earlier =
+      leader.end_offset.value > 0 && leader.end_offset <= leader_start && has_room_for_copy();
   return truncate_uncompacted(sent_under, [&](const Follower& follower, const Log& log) {
-    return follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
-                                          log.reader().end_of_epoch(leader.epoch)});
+    Follower::Effects effects =
+        follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
+                                       log.reader().end_of_epoch(leader.epoch)});
+    if (may_diverge_earlier && effects.truncate_to && follows_outage(outage_epoch_, log))
+      effects.truncate_to = std::min(*effects.truncate_to, local_log_start(log));
+    return effects;
   });
 }
 

@@ -107,7 +107,9 @@ class PartitionFollower {
       EXCLUDES(*log_->mutex);
   // For a log that has records and no leader epoch, or epochs above the leader's.
   Status truncate_without_epochs(LeaderEpoch sent_under) EXCLUDES(*log_->mutex);
-  Status truncate_diverging(LeaderEpoch sent_under, EpochEnd leader) EXCLUDES(*log_->mutex);
+  // `leader_start` is the leader's log start offset, or -1 if it is unknown.
+  Status truncate_diverging(LeaderEpoch sent_under, EpochEnd leader, Offset leader_start = {})
+      EXCLUDES(*log_->mutex);
   Status truncate_out_of_range(LeaderEpoch sent_under, Offset leader_start, Offset leader_end)
       EXCLUDES(*log_->mutex);
   // Empties a compacted log that can no longer become equivalent to the leader's. If the disk has

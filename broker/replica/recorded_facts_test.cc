@@ -238,6 +238,23 @@ TEST(RecordedFacts, ALogThatDivergesBelowItsStartIsCopiedFromTheLeadersStart) {
   }
 }
 
+TEST(RecordedFacts, ALogIsSetAsideWholeIfTheLeadersRetentionHidesWhereItDiverges) {
+  const auto end_after_truncation = [](int64_t leader_start, LeaderEpoch outage_epoch) {
+    Broker broker;
+    broker.follow({kOne, kTwo}, Offset(0), Offset(7));
+    PartitionRole role = Broker::role(testing::kThree, 200, {testing::kThree});
+    role.outage_epoch = outage_epoch;
+    broker.table->become({{kPartition, broker.topic_id, broker.registration, role}});
+    EXPECT_TRUE(broker.partition()->follower().truncate_diverging(
+        LeaderEpoch(200), {LeaderEpoch(1), Offset(7)}, Offset(leader_start)));
+    EXPECT_EQ(broker.strays(), outage_epoch.value < 0 ? 0u : 1u);
+    return broker.log_end();
+  };
+  EXPECT_EQ(end_after_truncation(7, LeaderEpoch(200)), Offset(0));
+  EXPECT_EQ(end_after_truncation(6, LeaderEpoch(200)), Offset(7));
+  EXPECT_EQ(end_after_truncation(7, LeaderEpoch()), Offset(7));
+}
+
 // A reassignment has added broker 1, and the leader needs it for min.insync.replicas.
 class CancelledReplicaTest : public ::testing::Test {
  protected:
