@@ -338,8 +338,8 @@ Problems RecoverySubsystem::restore_problems() const {
   if (!generation_.scanned.empty())
     found.front().advice +=
         " If Kafka accepted writes before `quokka recover-metadata` ran, replicas may differ "
-        "although they are in sync. Then first run kafka-replica-verification.sh "
-        "--bootstrap-server HOST:PORT --once.";
+        "although they are in sync. Then first compare them with Quokka's "
+        "kafka-replica-verification.sh --once, as the troubleshooting guide describes.";
   if (const std::vector<BrokerId> awaited = generation_.awaited(); !awaited.empty())
     found.push_back(
         {"restore-awaits-brokers", Severity::error, subject, std::nullopt,

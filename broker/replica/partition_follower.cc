@@ -512,18 +512,23 @@ Status PartitionFollower::truncate_uncompacted(LeaderEpoch sent_under, Truncatio
 
 Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd leader,
                                              Offset leader_start) {
+  const auto decide = [&](const Follower& follower, const Log& log) {
+    return follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
+                                          log.reader().end_of_epoch(leader.epoch)});
+  };
   // Retention moves the start of the leader's first epoch, so the logs may diverge before it. After
   // an unclean election, the records in between exist only here, and must be set aside too.
   const bool may_diverge_earlier =
       leader.end_offset.value > 0 && leader.end_offset <= leader_start && has_room_for_copy();
-  return truncate_uncompacted(sent_under, [&](const Follower& follower, const Log& log) {
-    Follower::Effects effects =
-        follower.on_diverging(leader, {log.log_start(), log.log_end(), log.high_watermark(),
-                                       log.reader().end_of_epoch(leader.epoch)});
-    if (may_diverge_earlier && effects.truncate_to && follows_outage(outage_epoch_, log))
-      effects.truncate_to = std::min(*effects.truncate_to, local_log_start(log));
-    return effects;
+  if (!may_diverge_earlier) return truncate_uncompacted(sent_under, decide);
+  const auto cut = [&](const Follower& follower, const Log& log) {
+    return whole_if_compacted(decide(follower, log), log);
+  };
+  const Status kept = keep_committed([&](const Follower& follower, const Log& log) {
+    return follows_outage(outage_epoch_, log) ? Follower::Effects{local_log_start(log), {}}
+                                              : cut(follower, log);
   });
+  return kept ? truncate_without_copy(sent_under, cut) : kept;
 }
 
 bool PartitionFollower::has_room_for_copy() const {

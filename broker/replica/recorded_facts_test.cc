@@ -239,20 +239,24 @@ TEST(RecordedFacts, ALogThatDivergesBelowItsStartIsCopiedFromTheLeadersStart) {
 }
 
 TEST(RecordedFacts, ALogIsSetAsideWholeIfTheLeadersRetentionHidesWhereItDiverges) {
-  const auto end_after_truncation = [](int64_t leader_start, LeaderEpoch outage_epoch) {
+  // The offsets 0 to 9 are committed, so they are in the copy if that is its reason.
+  const auto reasons_of_copies = [](int64_t leader_start, LeaderEpoch outage_epoch) {
     Broker broker;
-    broker.follow({kOne, kTwo}, Offset(0), Offset(7));
+    broker.follow({kOne, kTwo}, Offset(0), Offset(10));
+    EXPECT_TRUE(broker.partition()->follower().append_fetched(
+        LeaderEpoch(1), testing::leader_batches(10, 5, 1), Offset(10), Offset(0)));
     PartitionRole role = Broker::role(testing::kThree, 200, {testing::kThree});
     role.outage_epoch = outage_epoch;
     broker.table->become({{kPartition, broker.topic_id, broker.registration, role}});
     EXPECT_TRUE(broker.partition()->follower().truncate_diverging(
-        LeaderEpoch(200), {LeaderEpoch(1), Offset(7)}, Offset(leader_start)));
-    EXPECT_EQ(broker.strays(), outage_epoch.value < 0 ? 0u : 1u);
-    return broker.log_end();
+        LeaderEpoch(200), {LeaderEpoch(1), Offset(10)}, Offset(leader_start)));
+    EXPECT_EQ(broker.log_end(), Offset(10));
+    return broker.stray_reasons();
   };
-  EXPECT_EQ(end_after_truncation(7, LeaderEpoch(200)), Offset(0));
-  EXPECT_EQ(end_after_truncation(6, LeaderEpoch(200)), Offset(7));
-  EXPECT_EQ(end_after_truncation(7, LeaderEpoch()), Offset(7));
+  using Reasons = std::multiset<StrayReason>;
+  EXPECT_EQ(reasons_of_copies(10, LeaderEpoch(200)), Reasons{StrayReason::committed_truncated});
+  EXPECT_EQ(reasons_of_copies(9, LeaderEpoch(200)), Reasons{StrayReason::tail_after_outage});
+  EXPECT_EQ(reasons_of_copies(10, LeaderEpoch()), Reasons());
 }
 
 // A reassignment has added broker 1, and the leader needs it for min.insync.replicas.
