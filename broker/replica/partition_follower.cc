@@ -528,7 +528,8 @@ Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd le
     return follows_outage(outage_epoch_, log) ? Follower::Effects{local_log_start(log), {}}
                                               : cut(follower, log);
   });
-  return kept ? truncate_without_copy(sent_under, cut) : kept;
+  // A damaged segment below the cut must not keep the replica out of the ISR.
+  return kept ? truncate_without_copy(sent_under, cut) : truncate_uncompacted(sent_under, decide);
 }
 
 bool PartitionFollower::has_room_for_copy() const {
