@@ -27,6 +27,10 @@ TEST(PurgedRecordsTest, ExpiredTombstonesAndMarkersGoBelowTheLimitAndAreRecorded
     EXPECT_EQ(purged_end_with_limit(3), 3);
     EXPECT_EQ(purged_end_with_limit(100), 3);
     EXPECT_EQ(purged.generation(), 2u);
+    // After a crash, any gap above these offsets would count as a purge.
+    LogTable& logs = life.directories.logs();
+    for (const Checkpoint which : {Checkpoint::high_watermark, Checkpoint::recovery_point})
+      ASSERT_TRUE(logs.write_checkpoint(logs.directory_of(life.partition->health()), which));
   }
   disk.lose_power();
   testing::CompactedLife life(disk, config);

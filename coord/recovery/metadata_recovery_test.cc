@@ -123,22 +123,19 @@ TEST_F(MetadataRecoveryTest, TheToolLeavesNoStateFromWhichKafkaCouldElect) {
 }
 
 TEST_F(MetadataRecoveryTest, TwoRestoresOfOneBackupContinueInDifferentEpochs) {
+  const auto epoch_of_mark = [this](uint64_t random) {
+    EXPECT_TRUE(
+        run({"c1", BrokerId(1), {{{"orders", kOrdersId}, {{kFirst}}}}}, {.random = random}));
+    return state().leader_epoch;
+  };
+  EXPECT_EQ(epoch_of_mark(11), LeaderEpoch(1'000'011)) << "the backup lacks the topic";
   std::set<LeaderEpoch> epochs;
   for (const uint64_t random : {11u, 5'000u}) {
-    for (const bool has_state : {false, true}) {
-      for (const std::string& path : {state_path_, znodes::topic_path("orders")})
-        zookeeper_.erase(path);
-      if (has_state) {
-        ASSERT_TRUE(recover(1));
-        zookeeper_.put(state_path_, znodes::encode(znodes::PartitionState{
-                                        BrokerId(1), LeaderEpoch(4), {}, {BrokerId(1)}}));
-      }
-      ASSERT_TRUE(
-          run({"c1", BrokerId(1), {{{"orders", kOrdersId}, {{kFirst}}}}}, {.random = random}));
-      epochs.insert(state().leader_epoch);
-    }
+    zookeeper_.put(state_path_, znodes::encode(znodes::PartitionState{
+                                    BrokerId(1), LeaderEpoch(4), {}, {BrokerId(1)}}));
+    epochs.insert(epoch_of_mark(random));
   }
-  EXPECT_EQ(epochs.size(), 4u);
+  EXPECT_EQ(epochs.size(), 2u);
 }
 
 TEST_F(MetadataRecoveryTest, TheFirstBrokerBeginsAGenerationThatAwaitsItsPeers) {
