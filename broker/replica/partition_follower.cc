@@ -528,7 +528,7 @@ Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd le
     return follows_outage(outage_epoch_, log) ? Follower::Effects{local_log_start(log), {}}
                                               : cut(follower, log);
   });
-  // A damaged segment below the cut must not keep the replica out of the ISR.
+  // If the whole log cannot be copied, as with a damaged segment, only its tail is set aside.
   return kept ? truncate_without_copy(sent_under, cut) : truncate_uncompacted(sent_under, decide);
 }
 

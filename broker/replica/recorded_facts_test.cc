@@ -361,12 +361,12 @@ TEST_F(GapAfterCrashTest, AKafkaRunBetweenTwoCrashesIsNoticedAndRemembered) {
   for (int crashes = 0; crashes < 2; ++crashes) EXPECT_EQ(purged_end_with(25, 25), 25);
 }
 
-TEST_F(GapAfterCrashTest, KafkaMayHaveCopiedItBeforeItsFirstCheckpoint) {
+TEST_F(GapAfterCrashTest, AGapAboveTheStoredHighWatermarkCountsAsAPurge) {
   EXPECT_EQ(purged_end_with(10, 25), 20);
   EXPECT_EQ(purged_end_with(25, 25), 20) << "the table has recorded it";
 }
 
-TEST_F(GapAfterCrashTest, KafkaMayHaveCopiedItAfterATruncation) {
+TEST_F(GapAfterCrashTest, AGapAboveTheStoredRecoveryPointCountsAsAPurge) {
   EXPECT_EQ(purged_end_with(25, 10), 20);
 }
 

@@ -21,8 +21,8 @@ void hold_deletions(ZookeeperSession& session, int32_t lost, Function<void(Statu
 
 // Allows deletions again. Partitions that only the awaited brokers can have become offline ones,
 // because clients cannot use a topic with gaps in its partition numbers.
-// Fails if the cluster is in another generation than the operator has seen, or if a broker is
-// registered whose logs are unknown.
+// Fails if the cluster is in another generation than the operator has seen, or if an awaited broker
+// is running and `quokka recover-metadata` has not scanned its logs.
 void confirm_restore(ZookeeperSession& session, int32_t generation, Function<void(Status)> done);
 
 // Fails with LEADER_NOT_AVAILABLE while a broker may have topics that ZooKeeper lacks. A new topic

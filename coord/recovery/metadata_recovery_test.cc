@@ -96,7 +96,7 @@ TEST_F(MetadataRecoveryTest, AReplicaThatMovedSinceTheBackupIsAddedButNotAsInSyn
   EXPECT_EQ(configs().at("retention.ms"), "5");
 }
 
-TEST_F(MetadataRecoveryTest, TheToolLeavesNoStateFromWhichKafkaCouldElect) {
+TEST_F(MetadataRecoveryTest, RecoverMetadataEmptiesTheIsrSoThatKafkaElectsNoLeader) {
   restore_backup();
   zookeeper_.put(znodes::topic_path("orders"),
                  znodes::encode(znodes::Topic{.id = kOrdersId, .partitions = {{kFirst, both_}}}));

@@ -25,7 +25,8 @@ bool may_have_restore_mark(const ClusterView& view, const znodes::Generation& ge
 
 }  // namespace
 
-// The epoch is read first, so a later election changes its version and keeps /controller.
+// /controller_epoch is read before /controller, and the election checks its version. A controller
+// that wins after these reads is therefore not removed.
 void ControllerRunner::Shell::replace_if_foreign(const ZnodeStat& controller) {
   if (controller.czxid == own_election_zxid_ || ports_.loop.now() < next_replacement_at_) return;
   const auto decide = [](Shell& self, const Result<StoredZnodes>& now) {

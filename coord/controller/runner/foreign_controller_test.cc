@@ -73,7 +73,7 @@ TEST_F(ForeignControllerTest, ARestoreMarkOutlastsItAlsoAfterTheConfirmation) {
   EXPECT_EQ(cluster_.state("t", 0).isr.size(), 3u);
 }
 
-TEST_F(ForeignControllerTest, ABrokerWhoseWritesFailReplacesItOnlyOnceAMinute) {
+TEST_F(ForeignControllerTest, AFailingBrokerTakesTheRoleFromKafkaOnlyOnceAMinute) {
   cluster_.stop(2);
   store_generation(false);
   cluster_.zookeeper.set_data_bytes_max(90);  // too small for a marked state
