@@ -286,7 +286,10 @@ class ClusterSurvey {
 
   void read_restore() {
     if (std::ranges::count(cluster_.brokers, BrokerKind::quokka, &BrokerFacts::kind) == 0) return;
-    const Result<Explanations> report = ask_why(client_, {});
+    Result<Explanations> report = ask_why(client_, {});
+    if (report && !report->are_told)
+      report = Error{ErrorCode::BROKER_NOT_AVAILABLE,
+                     "no Quokka broker reported its state. That needs Describe on the cluster."};
     if (!report)
       return add_gap("cluster", "A restore of ZooKeeper", report.error(), kDescribeCluster);
     cluster_.has_unconfirmed_restore =
