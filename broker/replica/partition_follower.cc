@@ -518,18 +518,30 @@ Status PartitionFollower::truncate_diverging(LeaderEpoch sent_under, EpochEnd le
   };
   // Retention moves the start of the leader's first epoch, so the logs may diverge before it. After
   // an unclean election, the records in between exist only here, and must be set aside too.
-  const bool may_diverge_earlier =
-      leader.end_offset.value > 0 && leader.end_offset <= leader_start && has_room_for_copy();
+  bool may_diverge_earlier = leader.end_offset.value > 0 && leader.end_offset <= leader_start;
+  {
+    StateLock lock(*log_->mutex);
+    may_diverge_earlier = may_diverge_earlier && follows_outage(outage_epoch_, *log_->log) &&
+                          local_log_start(*log_->log) < leader.end_offset;
+  }
   if (!may_diverge_earlier) return truncate_uncompacted(sent_under, decide);
-  const auto cut = [&](const Follower& follower, const Log& log) {
-    return whole_if_compacted(decide(follower, log), log);
+  const auto everything = [](const Follower&, const Log& log) {
+    return Follower::Effects{local_log_start(log), {}};
   };
-  const Status kept = keep_committed([&](const Follower& follower, const Log& log) {
-    return follows_outage(outage_epoch_, log) ? Follower::Effects{local_log_start(log), {}}
-                                              : cut(follower, log);
+  const Status kept = has_room_for_copy()
+                          ? keep_committed(everything)
+                          : Error{ErrorCode::KAFKA_STORAGE_ERROR,
+                                  "the free space is less than twice the size of the log"};
+  if (!kept)
+    return Error{
+        kept.code(),
+        "this replica may have records that its leader never had, and cannot set them aside: " +
+            kept.error().message +
+            ". It stays out of the ISR. Correct that, or stop the broker and move the partition's "
+            "directory out of the log directory"};
+  return truncate_without_copy(sent_under, [&](const Follower& follower, const Log& log) {
+    return whole_if_compacted(decide(follower, log), log);
   });
-  // If the whole log cannot be copied, as with a damaged segment, only its tail is set aside.
-  return kept ? truncate_without_copy(sent_under, cut) : truncate_uncompacted(sent_under, decide);
 }
 
 bool PartitionFollower::has_room_for_copy() const {

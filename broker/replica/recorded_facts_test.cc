@@ -259,6 +259,26 @@ TEST(RecordedFacts, ALogIsSetAsideWholeIfTheLeadersRetentionHidesWhereItDiverges
   EXPECT_EQ(reasons_of_copies(10, LeaderEpoch()), Reasons());
 }
 
+TEST(RecordedFacts, AHiddenDivergenceIsNotTruncatedWithoutRoomForTheWholeLog) {
+  Broker broker;
+  broker.follow({kOne, kTwo}, Offset(0), Offset(10));
+  PartitionRole role = Broker::role(testing::kThree, 200, {testing::kThree});
+  role.outage_epoch = role.leader_epoch;
+  broker.table->become({{kPartition, broker.topic_id, broker.registration, role}});
+  const auto truncate = [&] {
+    return broker.partition()->follower().truncate_diverging(
+        role.leader_epoch, {LeaderEpoch(1), Offset(9)}, Offset(9));
+  };
+  broker.disk.set_room("/data", 2 * broker.log()->log->local().size_bytes());
+  const Status status = truncate();
+  ASSERT_FALSE(status);
+  EXPECT_NE(status.error().message.find("stays out of the ISR"), std::string::npos);
+  EXPECT_EQ(broker.log_end(), Offset(10));
+  broker.disk.set_room("/data", -1);
+  EXPECT_TRUE(truncate());
+  EXPECT_EQ(broker.stray_reasons().size(), 1u);
+}
+
 // A reassignment has added broker 1, and the leader needs it for min.insync.replicas.
 class CancelledReplicaTest : public ::testing::Test {
  protected:
