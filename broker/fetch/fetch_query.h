@@ -53,6 +53,7 @@ struct FetchQuery {
   BrokerEpoch replica_epoch;
   bool knows_diverging_epochs = false;
   bool leader_only = true;
+  bool is_inspection = false;  // A replica without a role responds too.
 
   std::string_view rack;           // the consumer's client.rack
   bool redirects_to_rack = false;  // prefer a replica in that rack (KIP-392)

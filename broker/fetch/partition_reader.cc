@@ -56,6 +56,7 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   if (guard_on("H24")) read.current_leader_epoch = wish.current_leader_epoch;
   read.last_fetched_epoch = wish.last_fetched_epoch;
   read.leader_only = query.leader_only;
+  read.is_inspection = query.is_inspection;
   if (query.is_from_replica() && pass.is_first) {
     read.follower = ReplicaFetch{query.replica,
                                  query.replica_epoch,

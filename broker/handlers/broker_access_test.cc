@@ -96,6 +96,30 @@ TEST_F(BrokerAccessTest, TheRecordViewerStillNeedsRead) {
   EXPECT_FALSE(is_allowed("broker-2-dashboard", request, 11));
 }
 
+TEST_F(BrokerAccessTest, AnInspectionNeedsClusterActionButNeitherReadNorARole) {
+  FetchRequest::FetchTopic::FetchPartition partition{.partition = PartitionIndex(0),
+                                                     .fetch_offset = Offset(0)};
+  FetchRequest::FetchTopic topic{"orders", {}, {&partition, 1}};
+  const auto inspect = [&](int32_t replica) {
+    FetchRequest request;
+    request.replica_id = BrokerId(replica);
+    request.topics = {&topic, 1};
+    request.is_inspection = true;
+    CallUnderTest call(cluster_.loop, request, 12);
+    find_handled_api(static_cast<int16_t>(ApiKey::FETCH))->handle(*broker_.services, call.take());
+    cluster_.loop.run_ready();
+    return call.answer<FetchResponse>()->message.responses[0].partitions[0].error_code;
+  };
+  allow_cluster_action("User:broker");
+  EXPECT_EQ(inspect(-2), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  allow_cluster_action();
+  EXPECT_EQ(inspect(-1), ErrorCode::INVALID_REQUEST);
+  broker_.replicas->find("orders", PartitionIndex(0))
+      ->control()
+      .stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(inspect(-2), ErrorCode::NONE);
+}
+
 TEST_F(BrokerAccessTest, ABrokerWritesOnlyToTopicsThatAcceptDeadLetters) {
   BatchBuilder builder({});
   builder.add(1, bytes_of("key"), bytes_of("value"));

@@ -113,6 +113,10 @@ TEST_F(ControlRequestsTest, ANewControllerWaitsUntilTheBrokerHasCheckedZookeeper
   EXPECT_TRUE(is_closed(0, 5, 77));
   broker_->restore_guard.obeys = true;
   EXPECT_FALSE(is_closed(0, 5, 77));
+  EXPECT_FALSE(is_closed(0, 5, 0));
+  broker_->services->get<LogDirectories>().deletion_hold().set(DeletionHold::State::unconfirmed);
+  EXPECT_TRUE(is_closed(0, 5, 0)) << "Kafka assigns no roles during a restore";
+  EXPECT_FALSE(is_closed(0, 5, 77));
 }
 
 TEST_F(ControlRequestsTest, ALeaderCommitsOnlyWhenTheControllersStampIsStored) {

@@ -61,7 +61,7 @@ BrokerId replica_of(const FetchRequest& request, int16_t version) {
 }
 
 Isolation isolation_of(const FetchRequest& request, int16_t version) {
-  if (replica_of(request, version).value >= 0) return Isolation::log_end;
+  if (replica_of(request, version).value >= 0 || request.is_inspection) return Isolation::log_end;
   return request.isolation_level == 1 ? Isolation::read_committed : Isolation::read_uncommitted;
 }
 
@@ -102,7 +102,7 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
   void run(std::optional<std::vector<FetchWish>> unread);
 
   bool may_read(std::string_view topic) const override {
-    return replica_.value >= 0 ? is_follower_ : parts_.access.allows_topic(topic);
+    return replica_.value >= 0 ? is_follower_ : request().is_inspection || parts_.access.allows_topic(topic);
   }
   bool reserve_memory(size_t partitions) override;
   ErrorCode convert(const FetchWish& wish, const Partition& partition, SourceRecords& records) override;
@@ -221,7 +221,7 @@ FetchQuery FetchCall::query() {
   terms.uses_topic_ids = version_ >= kFirstOfTopicIds;
   const int64_t broker_max = replica_.value >= 0 ? INT32_MAX : config.fetch_max_bytes;
   terms.bytes_max = std::min<int64_t>(version_ >= 3 ? from.max_bytes : INT32_MAX, broker_max);
-  if (replica_.value < 0 && parts_.quotas.any()) terms.bytes_max = keep_to_quota(terms.bytes_max);
+  if (replica_.value < 0 && !from.is_inspection && parts_.quotas.any()) terms.bytes_max = keep_to_quota(terms.bytes_max);
   terms.bytes_min = std::min<int64_t>(from.min_bytes, terms.bytes_max);
   terms.guarantees_progress = version_ >= 3;
   terms.into_memory = version_ < kFirstOfMagic2;
@@ -235,6 +235,7 @@ FetchQuery FetchCall::query() {
   terms.knows_diverging_epochs = version_ >= kFirstOfDivergingEpoch;
   if (version_ >= kFirstOfReplicaState) terms.replica_epoch = from.replica_state.replica_epoch;
   terms.leader_only = replica_.value >= 0 || version_ < kFirstOfFollowers;
+  terms.is_inspection = from.is_inspection;
   terms.rack = from.rack_id;
   terms.redirects_to_rack = !terms.leader_only && !from.rack_id.empty() &&
                             config.replica_selector_class == kRackAwareSelector;
@@ -259,6 +260,8 @@ void FetchCall::run(std::optional<std::vector<FetchWish>> unread) {
   isolation_ = isolation_of(from, version_);
   if (replica_.value < -2) return refuse(ErrorCode::INVALID_REQUEST);
   if (replica_.value >= 0 && !call_->peer().may_be_broker) return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  if (from.is_inspection && (replica_.value != -2 || from.session_id != 0 || from.session_epoch != -1)) return refuse(ErrorCode::INVALID_REQUEST);
+  if (from.is_inspection && !(call_->peer().may_be_broker && parts_.access.allows_cluster())) return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   if (partition_count(from) > kPartitionsMax) return refuse(ErrorCode::INVALID_REQUEST);
   if (replica_.value >= 0) {
     is_follower_ = parts_.access.allows_cluster();
@@ -413,7 +416,7 @@ int64_t FetchCall::keep_to_quota(int64_t bytes_max) {
 
 // Of consumers; what followers copy has throttles of its own.
 void FetchCall::charge_quota(const FetchResult& result) {
-  if (replica_.value >= 0 || !parts_.quotas.any()) return;
+  if (replica_.value >= 0 || request().is_inspection || !parts_.quotas.any()) return;
   int64_t bytes = 0;
   for (const FetchedPartition& fetched : result.partitions) bytes += fetched.read.records.bytes();
   call_->throttle(parts_.quotas.charge(QuotaKind::fetch, parts_.quotas.user_of(call_->peer()), call_->client_id(), bytes, loop_.now()));
@@ -423,7 +426,7 @@ void FetchCall::charge_quota(const FetchResult& result) {
 bool can_be_remembered(const FetchRequest& request, Call& call) {
   const BrokerId replica = replica_of(request, call.version());
   return request.session_id == 0 && request.session_epoch == -1 && (request.isolation_level == 0 || request.isolation_level == 1) &&
-         replica.value >= -2 && (replica.value < 0 || call.peer().may_be_broker);
+         !request.is_inspection && replica.value >= -2 && (replica.value < 0 || call.peer().may_be_broker);
 }
 
 // Passes the request to the connection's FetchMemory. Returns the request without its topics, and sets `unread` to the partitions that must be read.

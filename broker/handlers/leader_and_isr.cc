@@ -248,6 +248,10 @@ void handle(CallPtr call, Decoded<LeaderAndIsrRequest> decoded, const BrokerIden
   const ControlFence fence{decoded.request.controller_epoch, decoded.request.broker_epoch, decoded.request.is_kraft_controller, decoded.request.controller_id,
                            decoded.request.term};
   parts.control.begin(fence, [parts, call = std::move(call), decoded = std::move(decoded)](ErrorCode error, Task done) mutable {
+    // Kafka and earlier releases send no term. During a restore, this broker is about to replace such a controller, and must not truncate its
+    // logs to those of that controller's leaders first.
+    if (error == ErrorCode::NONE && decoded.request.term == 0 && parts.directories.deletion_hold().awaits_confirmation())
+      error = ControlRequests::kMustRetry;
     if (error == ControlRequests::kMustRetry) return ControlRequests::ask_to_retry(*call, std::move(done));
     std::set<std::string> unknown;
     if (error == ErrorCode::NONE) unknown = topics_without_replica(parts, decoded.request);

@@ -335,11 +335,6 @@ Problems RecoverySubsystem::restore_problems() const {
        "Repeat the changes of configs, ACLs, quotas and credentials that the backup lacks. Then "
        "run `quokka confirm-restore --bootstrap-server HOST:PORT`, which shows what would be "
        "deleted."}};
-  if (!generation_.scanned.empty())
-    found.front().advice +=
-        " If Kafka accepted writes before `quokka recover-metadata` ran, replicas may differ "
-        "although they are in sync. Then first compare them with Quokka's "
-        "kafka-replica-verification.sh --once, as the troubleshooting guide describes.";
   if (const std::vector<BrokerId> awaited = generation_.awaited(); !awaited.empty())
     found.push_back(
         {"restore-awaits-brokers", Severity::error, subject, std::nullopt,

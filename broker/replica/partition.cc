@@ -473,7 +473,9 @@ Result<Partition::ReadAnswer> PartitionMonitor::read(const Read& read) {
   {
     StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
-    if (const ErrorCode error = check_readable(read.current_leader_epoch, read.leader_only); error != ErrorCode::NONE)
+    // The controller also inspects a replica that has rejected its role, because its log has a later leader epoch.
+    if (const ErrorCode error = check_readable(read.current_leader_epoch, read.leader_only);
+        error != ErrorCode::NONE && !(read.is_inspection && error == ErrorCode::NOT_LEADER_OR_FOLLOWER))
       return Error{error, name_.str()};
     if (read.follower && !leading()->is_replica(read.follower->follower))
       return Error{read.current_leader_epoch.value >= 0 ? ErrorCode::UNKNOWN_LEADER_EPOCH : ErrorCode::NOT_LEADER_OR_FOLLOWER,

@@ -134,6 +134,7 @@ class Partition {
     BrokerId copier{};
     Offset copier_log_start{};
     BrokerId replica{};  // Like `copier`, but for any version of the request.
+    bool is_inspection = false;
   };
   struct ReadAnswer {
     ReadPlan plan;                      // to be run outside the lock

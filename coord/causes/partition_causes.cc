@@ -144,6 +144,23 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
   problem.cause += " " + describe_logs(partition.logs);
   problem.advice += " It elects broker " + std::to_string(partition.logs.front().broker.value) +
                     ", and the other replicas set aside the records that this one lacks.";
+  if (!partition.offline_replicas.empty())
+    problem.advice +=
+        " A Kafka broker that is absent then deletes its whole log of the partition when it "
+        "returns.";
+  std::vector<BrokerId> mismatched;
+  for (const ReportedLog& log : partition.logs)
+    if (log.is_mismatched || log.end.value < 0) mismatched.push_back(log.broker);
+  std::erase(mismatched, partition.logs.front().broker);
+  if (!mismatched.empty()) {
+    problem.cause +=
+        " Records can differ if Kafka or an earlier release was the controller on the restored "
+        "ZooKeeper while clients were writing.";
+    problem.advice +=
+        " The whole log is replaced on " + brokers_text(mismatched) +
+        ". To keep such a log instead, run no election: stop the brokers whose records you give "
+        "up, move the partition's directory out of their log directories, and start them again.";
+  }
   if (std::ranges::count(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity) > 0)
     problem.advice +=
         " In a cluster with Kafka brokers, such records are deleted instead. So first restart the "

@@ -166,6 +166,7 @@ Effects ControllerCore::on(const LogDirsFailed& event) {
   announce_to_.insert(event.brokers.begin(), event.brokers.end());
   // A disk that hung may have recovered, and can now delete its logs.
   deletions_.on_log_dirs_changed(event.brokers);
+  removed_replicas_.on_log_dirs_changed(event.brokers);
   for (const TopicPartition& tp : picture_.partitions_on(event.brokers))
     if (picture_.is_deleting(tp.topic)) mark(tp);
   return next();
@@ -244,6 +245,7 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
   outbox_.allow_postponing(event.may_postpone_metadata);
   for (const auto& [tp, answer] : event.partitions) {
     if (picture_.partition(tp) == nullptr) continue;
+    removed_replicas_.on_role_answered(event.broker, tp, answer.error);
     eligible_.on_log(tp.topic, answer.log);
     if (!retained_of(picture_.partition(tp)->assignment).empty())
       reassignments_.resume_if_complete(tp);
@@ -280,6 +282,18 @@ Effects ControllerCore::on(const LogsProbed& event) {
     if (partition == nullptr || !inquiries_.contains(tp)) continue;
     log.min_insync_replicas = eligible_.estimated_minimum(tp.topic, partition->assignment);
     if (inquiries_.on_log(event.broker, tp, log)) mark(tp);
+  }
+  return next();
+}
+
+Effects ControllerCore::on(const RecordsCompared& event) {
+  for (const auto& [tp, result] : event.partitions) {
+    if (!inquiries_.on_records_compared(tp, result)) continue;
+    mark(tp);
+    // A later controller may elect one of these logs without being able to compare them.
+    for (const BrokerId id : result.mismatches.differing())
+      removed_replicas_.distrust(id, tp, picture_.partition(tp)->state->leader_epoch,
+                                 znodes::Distrust::always);
   }
   return next();
 }
@@ -527,7 +541,14 @@ Effects ControllerCore::on(const PreferredElectionRequested& event) {
 
 Effects ControllerCore::on(const ElectionsRequested& event) {
   if (event.type == ElectionType::unclean)
-    for (const TopicPartition& tp : event.partitions) inquiries_.force(tp);
+    for (const TopicPartition& tp : event.partitions) {
+      // The restore mark makes these replicas usable, and the election then distrusts the others.
+      if (removed_replicas_.has_only_distrusted(tp)) {
+        inquiries_.begin(tp, true);
+        mark(tp);
+      }
+      inquiries_.force(tp);
+    }
   elections_.request(event.type, event.partitions);
   return next();
 }

@@ -134,6 +134,7 @@ class ControllerCore {
   Effects on(const ElectionsRequested& event);
   Effects on(const LeaderAndIsrAnswered& event);
   Effects on(const LogsProbed& event);
+  Effects on(const RecordsCompared& event);
   Effects on(const StopReplicaAnswered& event);
   Effects on(const LeaderImbalanceCheckDue& event);
   Effects on(const LogInquiryHalfOver& event);

@@ -43,6 +43,8 @@ Effects ControllerCore::next() {
     answer_shutdown(effects);
     break;
   }
+  if (!effects.state_writes.empty()) effects.removal_records = removed_replicas_.take_writes();
+  effects.record_queries = inquiries_.take_queries();
   if (guard_on("H37")) effects.sends = outbox_.take_first(epoch_);
   // An assignment write erases replicas from ZooKeeper, so their StopReplica must be sent first.
   if (effects.ends_event() || !effects.assignment_writes.empty())
@@ -213,6 +215,10 @@ void ControllerCore::propose(Effects& effects, Proposal proposal) {
   if ((ends_outage || may_reuse_epoch) && guard_on("H21 k"))
     proposal.state.leader_epoch = epoch_after_outage(proposal.state, replicas, is_restored);
   if (ends_outage) proposal.state.eligibility.outage_epoch = proposal.state.leader_epoch;
+  if (ends_outage && is_restored)
+    for (const BrokerId id : difference(replicas, proposal.state.isr))
+      removed_replicas_.distrust(id, proposal.tp, proposal.state.leader_epoch,
+                                 inquiries_.distrust_of(id, proposal.tp, proposal.state.leader));
   proposal.state.controller_epoch = epoch_;
   effects.state_writes.push_back(
       {proposal.tp, proposal.state, picture_.topic(proposal.tp.topic)->created});
@@ -396,7 +402,9 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if ((can_shrink && !suspected_.leaving(proposal.tp, proposal.state).empty()) ||
       maintenance_.substitute_leader(proposal.tp, proposal.state))
     mark(proposal.tp);
-  if (proposal.state.leader.value < 0 && inquiries_.can_compare(proposal.tp)) mark(proposal.tp);
+  if (proposal.state.leader.value < 0 &&
+      (proposal.state.eligibility.is_restored || inquiries_.can_compare(proposal.tp)))
+    mark(proposal.tp);
   if (leaderless) outbox_.await_leader(proposal.tp, *std::move(leaderless));
   if (proposal.state.leader.value >= 0 && inquiries_.end(proposal.tp))
     reassignments_.resume_after_inquiry(proposal.tp);

@@ -159,6 +159,8 @@ struct Effects {
   // The changes of leaders and ISRs that the preceding writes have made, for the log.
   std::vector<StateChange> state_changes;
   std::vector<Send> sends;
+  // These partitions have a new LogInquiry::query. The runner delivers RecordsCompared for it.
+  std::vector<TopicPartition> record_queries;
   // Topics whose unclean.leader.election.enable the core needs in order to continue. If there are
   // any, there are no writes.
   std::set<std::string> ask_unclean;
@@ -166,7 +168,7 @@ struct Effects {
   // Keyed by topic. Repairs get an Effects of their own, so that no broker learns a topic id before
   // it is stored.
   std::map<std::string, TopicRepair> topic_repairs;
-  // These also get an Effects of their own, so that they are stored before the assignment changes.
+  // These are stored before the states of the same Effects, and before any assignment changes.
   std::vector<RemovalRecordWrite> removal_records;
   std::vector<StateWrite> state_writes;
   std::vector<AssignmentWrite> assignment_writes;

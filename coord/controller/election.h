@@ -51,6 +51,8 @@ struct ReplicaLog {
   bool was_closed_by_kafka = false;        // It is unverified, but no crash has ended its last run.
   bool is_probed = false;                  // LogProber has asked a Kafka broker for these facts. If that failed, the end is -1.
   bool may_grow = false;                   // That broker has kept running, and may still lead or follow.
+
+  bool operator==(const ReplicaLog&) const = default;
 };
 // The limits keep the reports small for a broker with 100,000 partitions. Logs can differ by many epochs after a restore, but only by an unsynced tail
 // after an outage.

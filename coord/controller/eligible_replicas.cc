@@ -81,7 +81,7 @@ Eligibility EligibleReplicas::after(const TopicPartition& tp, const LeaderAndIsr
       has_failed_without_elr(before.leader, tp)) {
     result.last_known = difference(partition.assignment.replicas, next.isr);
     std::erase_if(result.last_known, [&](BrokerId id) {
-      return contains(result.eligible, id) || has_older_log(picture_, id, tp);
+      return contains(result.eligible, id) || has_unusable_log(picture_, id, tp);
     });
     result.shared_end = kSharedEndUnknown;
   }

@@ -124,6 +124,9 @@ struct Describer {
     out << "LogsProbed: broker " << event.broker << "@" << event.broker_epoch << ", "
         << listed(event.partitions);
   }
+  void operator()(const RecordsCompared& event) const {
+    out << "RecordsCompared: " << event.partitions.size() << " partitions";
+  }
   void operator()(const StopReplicaAnswered& event) const {
     out << "StopReplicaAnswered: broker " << event.broker << "@" << event.broker_epoch << ", "
         << listed(event.partitions);

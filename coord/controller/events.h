@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "coord/controller/election.h"
+#include "coord/controller/record_mismatches.h"
 #include "coord/view/cluster_view.h"
 #include "coord/view/suspicions.h"
 #include "coord/znodes/recovery.h"
@@ -264,6 +265,10 @@ struct LogsProbed {
   std::map<TopicPartition, ReplicaLog> partitions;
 };
 
+struct RecordsCompared {
+  std::map<TopicPartition, RecordResult> partitions;
+};
+
 struct StopReplicaAnswered {
   BrokerId broker;
   BrokerEpoch broker_epoch;  // the epoch that the request was sent to
@@ -312,9 +317,9 @@ using ControllerEvent =
                  ReassignmentZnodeChanged, UncleanElectionEnabled, LogDirsFailed,
                  MaintenanceChanged, RetiredBrokersChanged, SuspicionsChanged,
                  ControlledShutdownRequested, AlterPartitionRequested, ReassignmentsRequested,
-                 ElectionsRequested, LeaderAndIsrAnswered, LogsProbed, StopReplicaAnswered,
-                 LeaderImbalanceCheckDue, LogInquiryHalfOver, PostponedMetadataDue,
-                 MetadataOutdated, UncleanElectionsAllowed, WritesFinished>;
+                 ElectionsRequested, LeaderAndIsrAnswered, LogsProbed, RecordsCompared,
+                 StopReplicaAnswered, LeaderImbalanceCheckDue, LogInquiryHalfOver,
+                 PostponedMetadataDue, MetadataOutdated, UncleanElectionsAllowed, WritesFinished>;
 
 // Returns the event's name and main fields, such as "BrokersChanged: 1@101, 2@102". Long lists are
 // abbreviated.

@@ -42,6 +42,7 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
     // The broker is not live, is shutting down, or has registered again since the leader saw it
     // fetch (H16, H17).
     if ((guard_on("H16 d") && !picture.is_eligible(id)) || is_unwanted_suspect(id) ||
+        has_unusable_log(picture, id, tp) ||
         (guard_on("H17 d") && epoch.value >= 0 && picture.broker(id)->epoch != epoch))
       return request.version > 1 ? ErrorCode::INELIGIBLE_REPLICA
                                  : ErrorCode::OPERATION_NOT_ATTEMPTED;

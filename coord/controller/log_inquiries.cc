@@ -61,7 +61,8 @@ RestoreComparison LogInquiries::compare_restored(const TopicPartition& tp) const
   const bool may_have_stale_leader = partition.state->eligibility.outage_epoch.value >= 0 ||
                                      std::ranges::none_of(partition.state->isr, is_ahead);
   return {intersection(partition.assignment.replicas, picture_.online(tp, partition)),
-          find(tp)->logs, may_have_stale_leader ? generation_.ahead : std::set<BrokerId>()};
+          find(tp)->logs, find(tp)->mismatches.value_or(RecordMismatches()),
+          may_have_stale_leader ? generation_.ahead : std::set<BrokerId>()};
 }
 
 Replicas LogInquiries::awaited_brokers() const {
@@ -129,14 +130,61 @@ bool LogInquiries::update(const TopicPartition& tp) {
     for (const BrokerId id : online)
       if (inquiry.seen.insert(id).second) inquiry.is_half_over = inquiry.is_overdue = false;
   }
+  update_query(tp);
   const bool is_stuck = progress(tp) == Progress::needs_unclean;
   outbox_.publish_logs(tp, is_stuck ? ranked_logs(tp) : std::vector<ReportedLog>());
   return false;
 }
 
 void LogInquiries::force(const TopicPartition& tp) {
-  if (const auto inquiry = inquiries_.find(tp); inquiry != inquiries_.end())
-    inquiry->second.is_forced = true;
+  if (!contains(tp)) return;
+  inquiries_.at(tp).is_forced = true;
+  update_query(tp);
+}
+
+void LogInquiries::update_query(const TopicPartition& tp) {
+  LogInquiry& inquiry = inquiries_.at(tp);
+  if (!inquiry.is_restored) return;
+  // A scanned broker that has shown no lost stamp may have run Kafka, whatever it runs now.
+  has_seen_foreign_broker_ = has_seen_foreign_broker_ || has_foreign_broker(picture_) ||
+                             !std::ranges::includes(generation_.ahead, generation_.scanned);
+  std::optional query = RecordQuery{++last_serial_, {}, has_seen_foreign_broker_};
+  for (const BrokerId id : picture_.partition(tp)->assignment.replicas) {
+    if (!picture_.is_online(id, tp)) continue;
+    if (const auto log = inquiry.logs.find(id); log != inquiry.logs.end()) {
+      if (log->second.end.value >= 0) query->logs.insert(*log);
+    } else if (!inquiry.is_forced || !inquiry.is_overdue) {
+      query.reset();
+      break;
+    }
+  }
+  if (query && inquiry.query && query->logs == inquiry.query->logs &&
+      query->needs_proof == inquiry.query->needs_proof)
+    return;
+  inquiry.query = std::move(query);
+  inquiry.mismatches.reset();
+  if (!inquiry.query) return;
+  if (inquiry.query->logs.size() > 1)
+    queried_.push_back(tp);
+  else
+    inquiry.mismatches.emplace();
+}
+
+bool LogInquiries::on_records_compared(const TopicPartition& tp, const RecordResult& result) {
+  const LogInquiry* inquiry = find(tp);
+  if (inquiry == nullptr || !inquiry->query || inquiry->query->serial != result.serial)
+    return false;
+  inquiries_.at(tp).mismatches = result.mismatches;
+  return true;
+}
+
+znodes::Distrust LogInquiries::distrust_of(BrokerId id, const TopicPartition& tp,
+                                           BrokerId leader) const {
+  using znodes::Distrust;
+  const LogInquiry& inquiry = *find(tp);
+  if (inquiry.mismatches && inquiry.query->logs.contains(id))
+    return inquiry.mismatches->find(id, leader) ? Distrust::always : Distrust::none;
+  return has_seen_foreign_broker_ ? Distrust::always : Distrust::if_mixed;
 }
 
 bool LogInquiries::end(const TopicPartition& tp) {
@@ -151,7 +199,13 @@ std::vector<ReportedLog> LogInquiries::ranked_logs(const TopicPartition& tp) con
   for (const auto& [id, log] : find(tp)->logs) {
     if (!picture_.is_online(id, tp)) continue;
     const bool wins = elected && elected->leader == id;
-    logs.insert(wins ? logs.begin() : logs.end(), {id, log.last_epoch, log.end, log.integrity});
+    ReportedLog reported{id, log.last_epoch, log.end, log.integrity};
+    if (elected && find(tp)->mismatches)
+      if (const std::optional<Offset> at = find(tp)->mismatches->find(id, elected->leader)) {
+        reported.is_mismatched = true;
+        reported.differs_at = *at;
+      }
+    logs.insert(wins ? logs.begin() : logs.end(), reported);
   }
   return logs;
 }
@@ -227,13 +281,11 @@ void LogInquiries::end_all_of(const std::string& topic) {
 LogInquiries::Progress LogInquiries::progress_after_restore(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   const LogInquiry& inquiry = *find(tp);
-  bool is_complete = awaited_brokers().empty();
-  for (const BrokerId id : partition.assignment.replicas) {
-    const bool is_online = picture_.is_online(id, tp), has_reported = inquiry.logs.contains(id);
-    if (is_online && !has_reported && !(inquiry.is_forced && inquiry.is_overdue))
-      return Progress::waits;
-    is_complete = is_complete && is_online && has_reported;
-  }
+  if (!inquiry.mismatches) return Progress::waits;
+  const bool is_complete = awaited_brokers().empty() &&
+                           std::ranges::all_of(partition.assignment.replicas, [&](BrokerId id) {
+                             return picture_.is_online(id, tp) && inquiry.logs.contains(id);
+                           });
   return is_complete && compare_restored(tp).is_conclusive() ? Progress::complete
                                                              : Progress::needs_unclean;
 }

@@ -8,8 +8,9 @@
 //   decides whether its election is clean.
 // - ZooKeeper was restored, or a replica knows a newer state than ZooKeeper. Any broker may be the
 //   only one with the last committed records, so the controller waits for all of them, without a
-//   timeout. RestoreComparison then names the leader. If a broker stays away or the logs have
-//   diverged, only an unclean election that an operator requests yields a leader.
+//   timeout, and has their records compared. RestoreComparison then names the leader. If a broker
+//   stays away or the logs have diverged, only an unclean election that an operator requests yields
+//   a leader.
 //
 // ControllerCore owns it and proposes the elected leaders.
 #pragma once
@@ -18,6 +19,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coord/controller/election.h"
@@ -38,6 +40,9 @@ struct LogInquiry {
   bool is_forced = false;       // an operator has requested an unclean election
   std::set<BrokerId> seen{};    // the replicas that have been online during the inquiry
   std::set<BrokerId> probed{};  // the replicas whose probe has begun
+  // After a restore, the records are compared once the live replicas have reported their logs.
+  std::optional<RecordQuery> query{};
+  std::optional<RecordMismatches> mismatches{};  // the result of `query`
 };
 
 class LogInquiries {
@@ -89,6 +94,10 @@ class LogInquiries {
   bool on_log(BrokerId broker, const TopicPartition& tp, const ReplicaLog& log);
   // Handles a response of Kafka. If there is an inquiry, on_log() follows with the probed log.
   void on_unreported_log(BrokerId broker, const TopicPartition& tp);
+  // Returns the partitions that have got a new LogInquiry::query.
+  std::vector<TopicPartition> take_queries() { return std::exchange(queried_, {}); }
+  // Returns true if the partition must be decided again.
+  bool on_records_compared(const TopicPartition& tp, const RecordResult& result);
   // Must precede the removal of the brokers from the picture.
   void on_brokers_failed(const std::set<BrokerId>& brokers);
   // Must be called twice per timeout for offline ISR members. Returns the partitions whose wait has
@@ -113,8 +122,11 @@ class LogInquiries {
 
   // Returns the logs of the live replicas, beginning with the one that would be elected.
   std::vector<ReportedLog> ranked_logs(const TopicPartition& tp) const;
+  // Decides whether a replica may keep its log if `leader` wins the election after a restore.
+  znodes::Distrust distrust_of(BrokerId id, const TopicPartition& tp, BrokerId leader) const;
 
  private:
+  void update_query(const TopicPartition& tp);
   LogComparison compare(const TopicPartition& tp) const;
   Progress progress_after_restore(const TopicPartition& tp) const;
   RestoreComparison compare_restored(const TopicPartition& tp) const;
@@ -125,6 +137,9 @@ class LogInquiries {
   znodes::Generation generation_;
   std::set<BrokerId> reporters_;  // the brokers that have reported logs since they registered
   std::optional<std::set<BrokerId>> responders_;  // since doubt_registrations()
+  std::vector<TopicPartition> queried_;
+  uint64_t last_serial_ = 0;
+  bool has_seen_foreign_broker_ = false;  // during an inquiry after a restore
 };
 
 // ELIGIBLE_LEADERS_NOT_AVAILABLE, for requests about a partition that has an inquiry.

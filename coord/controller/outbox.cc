@@ -134,7 +134,7 @@ void Outbox::tell_replicas(const TopicPartition& tp, const Replicas& fresh,
 }
 
 void Outbox::leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new) {
-  if (!has_older_log(picture_, to, tp)) leader_and_isr_[to][tp] |= is_new;
+  if (!has_unusable_log(picture_, to, tp)) leader_and_isr_[to][tp] |= is_new;
 }
 
 void Outbox::forgotten(const std::string& topic, const TopicPicture& picture) {

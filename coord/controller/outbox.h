@@ -39,7 +39,7 @@ class Outbox {
   // a follower first.
   void tell_replicas(const TopicPartition& tp, const Replicas& fresh = {},
                      BrokerId leader_before = kNoLeader);
-  // Queues the state of one partition for one of its replicas, unless has_older_log() is true.
+  // Queues the state of one partition for one of its replicas, unless has_unusable_log() is true.
   void leader_and_isr(BrokerId to, const TopicPartition& tp, bool is_new);
   // Queues the partition's state for the metadata caches of all brokers.
   void metadata(const TopicPartition& tp) { metadata_.insert(tp); }

@@ -1,5 +1,7 @@
 #include "coord/controller/picture.h"
 
+#include <algorithm>
+
 #include "protocol/base/check.h"
 
 namespace quokka {
@@ -56,7 +58,7 @@ const std::set<TopicPartition>* Picture::offline_dirs(BrokerId id) const {
 }
 
 bool Picture::is_present(BrokerId id, const TopicPartition& tp) const {
-  return brokers_.contains(id) && !is_dir_offline(id, tp) && !has_older_log(*this, id, tp);
+  return brokers_.contains(id) && !is_dir_offline(id, tp) && !has_unusable_log(*this, id, tp);
 }
 
 Replicas Picture::filtered(const TopicPartition& tp, const PartitionPicture& partition,
@@ -143,10 +145,26 @@ std::optional<Replicas> Picture::take_unreadable(const TopicPartition& tp) {
 }
 
 bool has_older_log(const Picture& picture, BrokerId id, const TopicPartition& tp) {
-  const TopicId* of_log = picture.removed_logs.topic_id(id, tp);
+  const znodes::RemovedReplica* of_log = picture.removed_logs.find(id, tp);
   if (of_log == nullptr) return false;
   const TopicPicture* topic = picture.topic(tp.topic);
-  return topic != nullptr && topic->id != *of_log;
+  return topic != nullptr && topic->id != of_log->topic_id;
+}
+
+bool has_unusable_log(const Picture& picture, BrokerId id, const TopicPartition& tp) {
+  const znodes::RemovedReplica* of_log = picture.removed_logs.find(id, tp);
+  if (of_log == nullptr) return false;
+  if (has_older_log(picture, id, tp)) return true;
+  if (of_log->distrust == znodes::Distrust::none) return false;
+  // The record precedes the election, and counts only for the replicas that have lost it.
+  const PartitionPicture* partition = picture.partition(tp);
+  if (partition == nullptr || !partition->state) return partition != nullptr;
+  return !partition->state->eligibility.is_restored && !contains(partition->state->isr, id);
+}
+
+bool has_foreign_broker(const Picture& picture) {
+  return std::ranges::any_of(picture.brokers(),
+                             [](const auto& each) { return !each.second.has_generations; });
 }
 
 Error unreadable_state(const TopicPartition& tp) {

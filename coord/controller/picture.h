@@ -123,6 +123,11 @@ class Picture {
 
 // Returns true if the broker has yet to delete the log of an earlier topic of the same name.
 bool has_older_log(const Picture& picture, BrokerId id, const TopicPartition& tp);
+// Returns true if the replica must not be used until the broker has removed such an older log, or a
+// log with znodes::Distrust.
+bool has_unusable_log(const Picture& picture, BrokerId id, const TopicPartition& tp);
+// Returns true if a live broker runs Kafka or a release up to 0.4.0.
+bool has_foreign_broker(const Picture& picture);
 
 // UNKNOWN_SERVER_ERROR, for requests about a partition that is_unreadable.
 Error unreadable_state(const TopicPartition& tp);

@@ -1,5 +1,7 @@
 #include "coord/controller/removed_replicas.h"
 
+#include <algorithm>
+
 namespace quokka {
 
 void RemovedReplicas::load(const RecordedRemovals& recorded) {
@@ -10,7 +12,7 @@ void RemovedReplicas::load(const RecordedRemovals& recorded) {
       if (is_obsolete(broker, tp, removal))
         forget(broker, tp);
       else
-        picture_.removed_logs.put(broker, tp, replica.topic_id);
+        picture_.removed_logs.put(broker, tp, replica);
     }
 }
 
@@ -30,13 +32,62 @@ void RemovedReplicas::remove_later(BrokerId broker, const TopicPartition& tp) {
   add(broker, tp, kEpochDuringDelete);
 }
 
+void RemovedReplicas::distrust(BrokerId broker, const TopicPartition& tp, LeaderEpoch leader_epoch,
+                               znodes::Distrust distrust) {
+  if (distrust != znodes::Distrust::none)
+    add(broker, tp, leader_epoch, distrust);
+  else if (find_distrusted(broker, tp) != nullptr)
+    forget(broker, tp);
+}
+
+RemovedReplicas::Removal* RemovedReplicas::find_distrusted(BrokerId broker,
+                                                           const TopicPartition& tp) {
+  const auto removals = removals_.find(broker);
+  if (removals == removals_.end() || has_older_log(picture_, broker, tp)) return nullptr;
+  const auto found = removals->second.find(tp);
+  const bool is_found =
+      found != removals->second.end() && found->second.replica.distrust != znodes::Distrust::none;
+  return is_found ? &found->second : nullptr;
+}
+
+bool RemovedReplicas::has_only_distrusted(const TopicPartition& tp) const {
+  const PartitionPicture* partition = picture_.partition(tp);
+  if (partition == nullptr || !partition->state || picture_.is_unreadable(tp)) return false;
+  return picture_.present(tp, *partition).empty() &&
+         std::ranges::any_of(partition->assignment.replicas, [&](BrokerId id) {
+           return picture_.is_eligible(id) && has_unusable_log(picture_, id, tp) &&
+                  !has_older_log(picture_, id, tp);
+         });
+}
+
+// A broker also confirms the removal of a log that a failed disk hides. It then creates no new one.
+void RemovedReplicas::on_role_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error) {
+  Removal* removal = find_distrusted(broker, tp);
+  if (removal == nullptr || removal->step != Step::recreating) return;
+  if (error == ErrorCode::NONE) return forget(broker, tp);
+  if (error != ErrorCode::KAFKA_STORAGE_ERROR) return;
+  removal->step = Step::storage_error;
+  picture_.removed_logs.put(broker, tp, removal->replica);
+}
+
+void RemovedReplicas::on_log_dirs_changed(const std::set<BrokerId>& brokers) {
+  for (auto& [broker, removals] : removals_)
+    for (auto& [tp, removal] : removals)
+      if (brokers.contains(broker) && removal.step == Step::storage_error &&
+          removal.replica.distrust != znodes::Distrust::none)
+        removal.step = Step::pending;
+}
+
 RemovedReplicas::Removal* RemovedReplicas::add(BrokerId broker, const TopicPartition& tp,
-                                               LeaderEpoch leader_epoch) {
+                                               LeaderEpoch leader_epoch,
+                                               znodes::Distrust distrust) {
   if (has_older_log(picture_, broker, tp)) return nullptr;
   Removal& removal = removals_[broker][tp];
-  removal = {{picture_.topic(tp.topic)->id, leader_epoch}, Step::pending};
+  // A replica that is reassigned away and back must not lose its distrust.
+  if (leader_epoch != kEpochDuringDelete) distrust = std::max(distrust, removal.replica.distrust);
+  removal = {{picture_.topic(tp.topic)->id, leader_epoch, distrust}, Step::pending};
   changed_.emplace(broker, tp.topic);
-  picture_.removed_logs.put(broker, tp, removal.replica.topic_id);
+  picture_.removed_logs.put(broker, tp, removal.replica);
   return &removal;
 }
 
@@ -45,7 +96,7 @@ void RemovedReplicas::on_brokers_failed(const std::set<BrokerId>& brokers) {
     if (!brokers.contains(broker)) continue;
     for (auto& [tp, removal] : removals) {
       removal.step = Step::pending;
-      picture_.removed_logs.put(broker, tp, removal.replica.topic_id);
+      picture_.removed_logs.put(broker, tp, removal.replica);
     }
   }
 }
@@ -56,13 +107,18 @@ void RemovedReplicas::on_stop_replica_answered(BrokerId broker, const TopicParti
   if (removals == removals_.end()) return;
   const auto found = removals->second.find(tp);
   if (found == removals->second.end() || found->second.step != Step::requested) return;
+  if (error == ErrorCode::NONE && find_distrusted(broker, tp) != nullptr &&
+      is_assigned(broker, tp)) {
+    found->second.step = Step::recreating;
+    return release(broker, tp);
+  }
   // FENCED_LEADER_EPOCH means that the broker has been a replica again since the removal.
   if (error == ErrorCode::NONE || error == ErrorCode::FENCED_LEADER_EPOCH)
     return forget(broker, tp);
   if (error != ErrorCode::KAFKA_STORAGE_ERROR) return;
-  // The broker cannot serve the old log, and it may have another directory for a new one.
   found->second.step = Step::storage_error;
-  release(broker, tp);
+  // The broker cannot serve the old log, and it may have another directory for a new one.
+  if (found->second.replica.distrust == znodes::Distrust::none) release(broker, tp);
 }
 
 void RemovedReplicas::advance() {
@@ -75,6 +131,10 @@ void RemovedReplicas::advance() {
         obsolete.emplace_back(broker, tp);
       } else if (removal.step == Step::pending && !may_have_last_copy(broker, tp, removal)) {
         removal.step = Step::requested;
+        // The record can be older than the election, whose epoch makes a broker set the log aside.
+        if (find_distrusted(broker, tp) != nullptr && is_assigned(broker, tp) &&
+            picture_.partition(tp)->state)
+          removal.replica.leader_epoch = picture_.partition(tp)->state->leader_epoch;
         outbox_.stop_replica(broker, tp, removal.replica.leader_epoch, true,
                              removal.replica.topic_id);
       }
@@ -93,6 +153,8 @@ bool RemovedReplicas::is_obsolete(BrokerId broker, const TopicPartition& tp,
   const TopicPicture* topic = picture_.topic(tp.topic);
   if (topic == nullptr) return false;
   if (topic->id == removal.replica.topic_id) {
+    if (removal.replica.distrust != znodes::Distrust::none)
+      return is_trusted_again(broker, tp, removal.replica.distrust);
     // The deletion was withdrawn, or a reassignment has added the replica back.
     return removal.replica.leader_epoch == kEpochDuringDelete ? !picture_.is_deleting(tp.topic)
                                                               : is_assigned(broker, tp);
@@ -105,19 +167,33 @@ bool RemovedReplicas::is_obsolete(BrokerId broker, const TopicPartition& tp,
                    contains(state->eligibility.last_known, broker));
 }
 
+bool RemovedReplicas::is_trusted_again(BrokerId broker, const TopicPartition& tp,
+                                       znodes::Distrust distrust) const {
+  if (!is_assigned(broker, tp)) return false;
+  if (picture_.is_deleting(tp.topic)) return true;
+  const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
+  if (!state) return !picture_.is_unreadable(tp);
+  if (state->eligibility.is_restored) return false;  // The election decides.
+  // The replica has won the election, or a foreign controller has admitted it since.
+  if (contains(state->isr, broker) || contains(state->eligibility.eligible, broker)) return true;
+  return distrust == znodes::Distrust::if_mixed && picture_.broker(broker) != nullptr &&
+         !has_foreign_broker(picture_);
+}
+
 // Kafka and earlier releases ignore the topic id in StopReplica. If the log may belong to the newer
-// topic, they get the request only while a leader has that topic's records.
+// topic, they get the request only while a leader has that topic's records. So does any broker
+// with a distrusted log.
 bool RemovedReplicas::may_have_last_copy(BrokerId broker, const TopicPartition& tp,
                                          const Removal& removal) const {
-  if (!removal.may_be_replaced || picture_.broker(broker)->has_eligibility ||
-      !is_assigned(broker, tp) || picture_.is_deleting(tp.topic))
-    return false;
+  const bool is_doubtful = removal.replica.distrust != znodes::Distrust::none ||
+                           (removal.may_be_replaced && !picture_.broker(broker)->has_eligibility);
+  if (!is_doubtful || !is_assigned(broker, tp) || picture_.is_deleting(tp.topic)) return false;
   const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
   return picture_.is_unreadable(tp) || (state && !picture_.is_present(state->leader, tp));
 }
 
 void RemovedReplicas::release(BrokerId broker, const TopicPartition& tp) {
-  const bool has_waited = has_older_log(picture_, broker, tp) && is_assigned(broker, tp);
+  const bool has_waited = has_unusable_log(picture_, broker, tp) && is_assigned(broker, tp);
   picture_.removed_logs.erase(broker, tp);
   if (!has_waited) return;
   released_.push_back(tp);

@@ -4,6 +4,7 @@
 //
 // Until then, the broker's replica of a new topic with the same name counts as offline. The old log
 // therefore cannot pass for the new one, even if it has no topic id or the broker is Kafka.
+// A replica with znodes::Distrust is removed in the same way, and then copies its leader's log.
 //
 // ControllerCore owns it, and performs the writes that take_writes() returns before a removed
 // replica disappears from its topic's znode.
@@ -31,7 +32,14 @@ class RemovedReplicas {
   void remove(const TopicPartition& tp, const Replicas& replicas);
   // Takes over a replica of a topic whose deletion no longer waits for the broker.
   void remove_later(BrokerId broker, const TopicPartition& tp);
+  // Takes effect when the state is no longer marked as restored. Distrust::none withdraws it.
+  void distrust(BrokerId broker, const TopicPartition& tp, LeaderEpoch leader_epoch,
+                znodes::Distrust distrust);
+  // Returns true if the partition has live replicas, but all of them are distrusted.
+  bool has_only_distrusted(const TopicPartition& tp) const;
 
+  void on_role_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
+  void on_log_dirs_changed(const std::set<BrokerId>& brokers);
   void on_brokers_failed(const std::set<BrokerId>& brokers);
   void on_stop_replica_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
   // Queues StopReplica requests for the brokers that have returned, and drops obsolete removals.
@@ -47,6 +55,7 @@ class RemovedReplicas {
     pending,
     requested,      // the next StopReplica response for the partition is the result
     storage_error,  // the log directory has failed, so the request is repeated after a restart
+    recreating,     // the next LeaderAndIsr response shows whether a distrusted log is gone
   };
   struct Removal {
     znodes::RemovedReplica replica;
@@ -57,11 +66,14 @@ class RemovedReplicas {
   };
 
   // Returns nullptr if the broker still has to delete the log of an earlier topic of this name.
-  Removal* add(BrokerId broker, const TopicPartition& tp, LeaderEpoch leader_epoch);
+  Removal* add(BrokerId broker, const TopicPartition& tp, LeaderEpoch leader_epoch,
+               znodes::Distrust distrust = znodes::Distrust::none);
+  Removal* find_distrusted(BrokerId broker, const TopicPartition& tp);
   void release(BrokerId broker, const TopicPartition& tp);
   void forget(BrokerId broker, const TopicPartition& tp);
   bool is_assigned(BrokerId broker, const TopicPartition& tp) const;
   bool is_obsolete(BrokerId broker, const TopicPartition& tp, const Removal& removal) const;
+  bool is_trusted_again(BrokerId broker, const TopicPartition& tp, znodes::Distrust distrust) const;
   bool may_have_last_copy(BrokerId broker, const TopicPartition& tp, const Removal& removal) const;
 
   Picture& picture_;

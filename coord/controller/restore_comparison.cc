@@ -7,7 +7,8 @@
 namespace quokka {
 namespace {
 
-// Two logs that have a record with the same offset and leader epoch are equal up to that record.
+// Two logs that have a record with the same offset and leader epoch are equal up to that record,
+// unless they have a mismatch.
 bool is_prefix(const ReplicaLog& part, const ReplicaLog& whole) {
   const bool has_no_history = whole.epochs.empty() && whole.start == whole.end;
   if (has_no_history && part.last_epoch.value >= 0) return false;
@@ -22,8 +23,8 @@ bool is_prefix(const ReplicaLog& part, const ReplicaLog& whole) {
 }  // namespace
 
 RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& logs,
-                                     const std::set<BrokerId>& ahead)
-    : logs_(logs) {
+                                     RecordMismatches mismatches, const std::set<BrokerId>& ahead)
+    : logs_(logs), mismatches_(std::move(mismatches)) {
   for (const BrokerId id : online) {
     if (!logs.contains(id)) continue;
     responders_.push_back(id);
@@ -31,7 +32,8 @@ RestoreComparison::RestoreComparison(const Replicas& online, const ReplicaLogs& 
   }
   for (const BrokerId id : measured_)
     if (std::ranges::all_of(measured_, [&](BrokerId other) {
-          return other == id || is_prefix(logs.at(other), logs.at(id));
+          return other == id ||
+                 (is_prefix(logs.at(other), logs.at(id)) && !mismatches_.differ(id, other));
         }))
       complete_.push_back(id);
   // A stale replica may have applied the retention of the backup. It does not lead then, because
@@ -71,25 +73,36 @@ bool RestoreComparison::is_conclusive() const {
     return log.may_grow || (log.is_probed && log.end.value < 0);
   };
   if (responders_.size() > 1 && std::ranges::any_of(responders_, is_unknown)) return false;
-  return measured_.empty() || (measured_ == responders_ && !complete_.empty());
+  return measured_.empty() ||
+         (measured_ == responders_ && !complete_.empty() && matches_all(winner()));
 }
 
-std::optional<LeaderAndIsr> RestoreComparison::elect(const LeaderAndIsr& state) const {
-  if (measured_.empty()) return elect_offline(state, responders_, responders_, true);
+bool RestoreComparison::matches_all(BrokerId id) const {
+  return std::ranges::none_of(
+      measured_, [&](BrokerId other) { return mismatches_.find(id, other).has_value(); });
+}
+
+BrokerId RestoreComparison::winner() const {
   const auto committed = [&](BrokerId id) {
     const ReplicaLog& log = logs_.at(id);
     return std::tuple(log.high_watermark, log.last_epoch, log.end);
   };
   const auto start = [&](BrokerId id) {
-    return std::pair(logs_.at(id).start, logs_.at(id).is_probed);
+    return std::tuple(logs_.at(id).start, !matches_all(id), logs_.at(id).is_probed);
   };
+  return complete_.empty() ? *std::ranges::max_element(fallback_, {}, committed)
+                           : *std::ranges::min_element(complete_, {}, start);
+}
+
+std::optional<LeaderAndIsr> RestoreComparison::elect(const LeaderAndIsr& state) const {
+  if (measured_.empty()) return elect_offline(state, responders_, responders_, true);
   LeaderAndIsr next = state;
-  next.leader = complete_.empty() ? *std::ranges::max_element(fallback_, {}, committed)
-                                  : *std::ranges::min_element(complete_, {}, start);
+  next.leader = winner();
   const ReplicaLog& best = logs_.at(next.leader);
   next.isr = fallback_;
   std::erase_if(next.isr, [&](BrokerId id) {
-    return logs_.at(id).last_epoch != best.last_epoch || logs_.at(id).end != best.end;
+    return logs_.at(id).last_epoch != best.last_epoch || logs_.at(id).end != best.end ||
+           mismatches_.find(id, next.leader);
   });
   for (const auto& [id, log] : logs_)
     next.leader_epoch = std::max(next.leader_epoch, log.newest_epoch);

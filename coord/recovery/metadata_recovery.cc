@@ -1,6 +1,7 @@
 #include "coord/recovery/metadata_recovery.h"
 
 #include <algorithm>
+#include <span>
 
 #include "coord/recovery/generation.h"
 #include "coord/remote/tiering_configs.h"
@@ -53,14 +54,40 @@ void add_end_of_term(const StoredZnode& epoch, const StoredZnode& controller, Co
   if (!epoch.exists) ops.push_back(ZkOp::remove(epoch.path, kAnyVersion));
 }
 
-// A leader accepts a new replica only with a new leader epoch. Returns false if there is no leader.
-bool raise_leader_epoch(const TopicPartition& tp, const StoredZnode& znode,
+// A leader accepts a new replica only with a new leader epoch.
+void raise_leader_epoch(const TopicPartition& tp, const StoredZnode& znode,
                         std::vector<ZkOp>& ops) {
   Result<znodes::PartitionState> state = znodes::parse_partition_state(tp, znode.data.value_or(""));
-  if (!state || state->leader.value < 0) return false;
+  if (!state || state->leader.value < 0) return;
   state->leader_epoch = state->leader_epoch.next();
   ops.push_back(znode.put(znodes::encode(*state)));
-  return true;
+}
+
+// Returns true if the controller has removed replicas of the topic from this broker.
+bool has_removed_replicas(const StoredZnode& znode) {
+  if (!znode.exists) return false;
+  const auto record = znodes::parse_removal_record(znode.path, znode.data.value_or(""));
+  return !record || std::ranges::any_of(*record, [](const auto& each) {
+    return each.second.distrust == znodes::Distrust::none;
+  });
+}
+
+// Adds the replica to `record` if its partition has had an election without it since the restore.
+void distrust_if_late(const TopicPartition& tp, const TopicId& id, const StoredZnode& znode,
+                      znodes::RemovalRecord& record) {
+  const auto state = znodes::parse_partition_state(tp, znode.data.value_or(""));
+  if (state && !state->eligibility.is_restored)
+    record[tp.partition] = {id, state->leader_epoch, znodes::Distrust::if_mixed};
+}
+
+void add_removal_record(znodes::RemovalRecord record, const StoredZnode& znode,
+                        std::span<const StoredZnode> parents, std::vector<ZkOp>& ops) {
+  if (record.empty()) return;
+  if (auto stored = znodes::parse_removal_record(znode.path, znode.data.value_or("")))
+    record.merge(*stored);
+  for (const StoredZnode& parent : parents)
+    if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
+  ops.push_back(znode.put(znodes::encode_removal_record(record)));
 }
 
 // Returns false if the state has the mark already, or cannot be parsed.
@@ -226,7 +253,9 @@ void MetadataRecovery::recover_next_topic() {
                     znodes::delete_topic_path(name),
                     znodes::removal_record_path(logs_.broker, name),
                     std::string(znodes::kControllerEpoch),
-                    std::string(znodes::kController)};
+                    std::string(znodes::kController),
+                    std::string(znodes::kRemovedReplicas),
+                    znodes::removal_records_path(logs_.broker)};
   // A controller that has outlived the restore may have written states of unassigned partitions.
   while (!left.partitions.empty() && paths.size() < kRecoveryOpsMax) {
     const PartitionIndex index = left.partitions.extract(left.partitions.begin()).value();
@@ -245,7 +274,8 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   const StoredZnode &znode = now[0], &config = now[1], &deletion = now[2], &removals = now[3];
   Ops ops = std::vector<ZkOp>();
   // These removals are newer than the logs.
-  if (removals.exists && (generation_.is_confirmed || !settings_.is_ahead)) return ops;
+  if (has_removed_replicas(removals) && (generation_.is_confirmed || !settings_.is_ahead))
+    return ops;
   Result<znodes::Topic> stored =
       znode.exists ? znodes::parse_topic(topic.name, znode.data.value_or("")) : znodes::Topic();
   if (!stored && !settings_.stamp) return stored.error();
@@ -264,8 +294,8 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   if (stored->id.is_zero()) stored->id = topic.id;
   std::vector<std::string> added, marked;
   std::vector<ZkOp> states;
-  auto read = now.begin() + 6;
-  bool has_leaders = false;
+  auto read = now.begin() + 8;
+  znodes::RemovalRecord distrusted;
   // No broker runs beside the tool, so the next controller may be Kafka, which trusts the backup.
   const bool marks = !settings_.stamp && !generation_.is_applied && !generation_.is_confirmed;
   for (const PartitionIndex index : logs.partitions) {
@@ -277,9 +307,10 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
       marked.push_back(std::to_string(index.value));
     if (std::ranges::count(replicas, logs_.broker) > 0) continue;
     if (replicas.empty()) add_restored_state(parent, state, logs_.broker, settings_.random, states);
-    if (!replicas.empty() && generation_.is_applied &&
-        raise_leader_epoch({topic.name, index}, state, states))
-      has_leaders = true;
+    if (!replicas.empty() && generation_.is_applied) {
+      distrust_if_late({topic.name, index}, stored->id, state, distrusted);
+      raise_leader_epoch({topic.name, index}, state, states);
+    }
     replicas.push_back(logs_.broker);
     added.push_back(std::to_string(index.value));
   }
@@ -291,16 +322,18 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     settings_.report("Add broker " + std::to_string(logs_.broker.value) +
                      " to the replicas of topic " + topic.name + ", partitions " +
                      joined(added, ",") + ".");
-  if (has_leaders && !settings_.stamp)
-    settings_.report("WARNING: Leaders of topic " + topic.name +
-                     " were elected without these logs. Kafka deletes the records that its leader "
-                     "lacks, so copy this topic's directories before you start Kafka.");
+  if (!distrusted.empty() && !settings_.stamp)
+    settings_.report(
+        "WARNING: Leaders of topic " + topic.name +
+        " were elected without these logs. Kafka replaces them with the leaders' logs, "
+        "so copy this topic's directories before you start Kafka.");
   if (*stored != before) ops->push_back(znode.put(znodes::encode(*stored)));
   if (!states.empty() && (!znode.exists || znode.stat.children == 0))
     ops->push_back(ZkOp::create(znodes::topic_partitions_path(topic.name), std::nullopt));
   ops->insert(ops->end(), states.begin(), states.end());
+  add_removal_record(distrusted, removals, std::span(now).subspan(6, 2), *ops);
   // The current controller would send the new epochs with the old assignments.
-  if (has_leaders) add_end_of_term(now[4], now[5], ControllerEpoch(0), *ops);
+  if (!distrusted.empty()) add_end_of_term(now[4], now[5], ControllerEpoch(0), *ops);
   return ops;
 }
 

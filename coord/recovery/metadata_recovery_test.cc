@@ -227,6 +227,13 @@ TEST_F(MetadataRecoveryTest, OnlyAStoppedBrokerIsGivenUpAndItsLateScanWarns) {
   ASSERT_TRUE(run({"c1", BrokerId(2), {{{"orders", kOrdersId}, {{kFirst}}}}},
                   {.report = [&](const std::string& line) { plan += line; }}));
   EXPECT_NE(plan.find("elected without these logs"), std::string::npos) << plan;
+  EXPECT_EQ(
+      zookeeper_.data("/cluster/quokka_removed_replicas/2/orders"),
+      R"({"version":2,"topic_ids":{")" + kOrdersId.str() + R"(":{"0":0}},"distrusted":{"0":1}})");
+
+  // Unlike a removal, that record does not keep the broker from adding its other partitions.
+  ASSERT_TRUE(run({"c1", BrokerId(2), {{{"orders", kOrdersId}, {{PartitionIndex(1)}}}}}, {}));
+  EXPECT_EQ(topic().partitions.size(), 2u);
 }
 
 TEST_F(MetadataRecoveryTest, TheStateOfAnUnassignedPartitionIsReplaced) {

@@ -47,8 +47,10 @@ class MetadataHash {
         is_suspected);
   }
   void add_one(const ReportedLog& log) {
-    const auto& [broker, last_epoch, end, integrity] = log;
+    const auto& [broker, last_epoch, end, integrity, is_mismatched, differs_at] = log;
     add(broker, last_epoch, end, integrity);
+    // Earlier releases must get the same digest for a log without a mismatch.
+    if (is_mismatched) add(differs_at);
   }
   void add_one(const FullReplica& replica) {
     const auto& [broker, level] = replica;

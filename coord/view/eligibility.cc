@@ -17,6 +17,12 @@ std::string describe_logs(const std::vector<ReportedLog>& logs) {
     if (log.integrity == LogIntegrity::unverified) text += ", and may have lost its tail";
     if (log.integrity == LogIntegrity::recreated) text += ", after it was created again empty";
     text += ".";
+    if (!log.is_mismatched) continue;
+    const std::string winner = "broker " + std::to_string(logs.front().broker.value);
+    text += log.differs_at.value < 0
+                ? " Its records could not be matched with those of " + winner + "."
+                : " Its record at offset " + std::to_string(log.differs_at.value) +
+                      " differs from that of " + winner + ".";
   }
   return text;
 }

@@ -47,11 +47,14 @@ struct ReportedLog {
   LeaderEpoch last_epoch;  // -1 if the log has no records
   Offset end;              // -1 if it is unknown
   LogIntegrity integrity = LogIntegrity::unknown;
+  // After a restore, the records are not known to match those of the log that would be elected.
+  bool is_mismatched = false;
+  Offset differs_at{};  // -1 unless they are known to differ
 
   bool operator==(const ReportedLog&) const = default;
 };
 
-// Returns one sentence for each log, for the controller's log and for `quokka explain`.
+// Describes each log, for the controller's log and for `quokka explain`. The winner comes first.
 std::string describe_logs(const std::vector<ReportedLog>& logs);
 
 }  // namespace quokka

@@ -1,9 +1,13 @@
 // /cluster/quokka_removed_replicas/<broker>/<topic>: the replicas that the controller has removed
-// while their broker could not delete the logs. Kafka and earlier releases ignore these znodes.
+// while their broker could not delete the logs. Kafka ignores these znodes.
 //
-//     record := {"version":1,"topic_ids":{"<topic id>":{"<partition>":<leader epoch>,...},...}}
+//     record := {"version":1,"topic_ids":{"<topic id>":{"<partition>":<leader epoch>,...},...}
+//                [,"distrusted":{"<partition>":<Distrust>,...}]}
+//
+// With "distrusted", the version is 2. Release 0.4.0 then skips the record instead of dropping it.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -16,10 +20,19 @@ namespace quokka::znodes {
 
 inline constexpr std::string_view kRemovedReplicas = "/cluster/quokka_removed_replicas";
 
+// After a restore of ZooKeeper, a log may differ from another one within a leader epoch, which no
+// truncation would repair. If it loses the election, it is removed, but its replica stays assigned.
+enum class Distrust : uint8_t {
+  none = 0,
+  if_mixed = 1,  // The log is removed if Kafka or an earlier release runs when its broker returns.
+  always = 2,
+};
+
 struct RemovedReplica {
   TopicId topic_id;
-  // The leader epoch in which a reassignment removed the replica, or -2 if its topic was deleted.
+  // The leader epoch in which the replica was removed, or -2 if its topic was deleted.
   LeaderEpoch leader_epoch;
+  Distrust distrust = Distrust::none;
 
   bool operator==(const RemovedReplica&) const = default;
 };

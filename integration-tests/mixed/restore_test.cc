@@ -29,19 +29,18 @@ class MixedRestoreTest : public testing::Test {
     znodes_->write("/config/topics/ledger", R"({"version":1,"config":{}})");
     znodes_->write("/brokers/topics/ledger", R"({"version":1,"partitions":{"0":[3,2,1]}})");
     ASSERT_TRUE(is_in_sync_soon());
-    produce();
-
-    const std::string data = cluster_->directory() + "/zookeeper-1/data/version-2",
-                      backup = cluster_->directory() + "/backup";
-    std::filesystem::copy(data, backup);
-    for (const int id : {kKafka, kStale}) cluster_->stop_broker(id);
-    produce();
-    cluster_->stop_broker(kAhead);
-
+    produce(kAhead, "common");
+    std::filesystem::copy(zookeeper_data(), backup());
+  }
+  std::string zookeeper_data() const {
+    return cluster_->directory() + "/zookeeper-1/data/version-2";
+  }
+  std::string backup() const { return cluster_->directory() + "/backup"; }
+  void restore() {
     znodes_.reset();
     cluster_->zookeeper(1).kill();
-    std::filesystem::remove_all(data);
-    std::filesystem::copy(backup, data);
+    std::filesystem::remove_all(zookeeper_data());
+    std::filesystem::copy(backup(), zookeeper_data());
     cluster_->start_zookeeper(1);
     cluster_->wait_for_zookeeper(1);
     znodes_.emplace(cluster_->zookeeper_connect());
@@ -52,9 +51,9 @@ class MixedRestoreTest : public testing::Test {
     cluster_->start_broker(id);
     cluster_->wait_until_ready(id);
   }
-  void produce() {
-    KafkaProducer producer(cluster_->address(kAhead));
-    for (int i = 0; i < 50; ++i) producer.send("ledger", 0, "record");
+  void produce(int broker, const std::string& value) {
+    KafkaProducer producer(cluster_->address(broker));
+    for (int i = 0; i < 50; ++i) producer.send("ledger", 0, value);
     producer.flush_all_delivered();
   }
   void run_tool(std::vector<std::string> words) {
@@ -87,6 +86,10 @@ class MixedRestoreTest : public testing::Test {
 };
 
 TEST_F(MixedRestoreTest, KafkaElectsNoLeaderFromTheBackupBeforeOrAfterTheConfirmation) {
+  for (const int id : {kKafka, kStale}) cluster_->stop_broker(id);
+  produce(kAhead, "lost");
+  cluster_->stop_broker(kAhead);
+  ASSERT_NO_FATAL_FAILURE(restore());
   run_tool({"recover-metadata", "--config", cluster_->properties_file(kKafka), "--execute"});
   start(kKafka);
   ASSERT_NO_FATAL_FAILURE(await_kafka_controller("before"));
@@ -106,6 +109,41 @@ TEST_F(MixedRestoreTest, KafkaElectsNoLeaderFromTheBackupBeforeOrAfterTheConfirm
   start(kAhead);
   ASSERT_TRUE(is_in_sync_soon()) << cluster_->explanation();
   EXPECT_EQ(records_of(cluster_->bootstrap(), "ledger").size(), 100u);
+}
+
+TEST_F(MixedRestoreTest, RecordsThatKafkaHasWrittenInALostEpochNeedTheOperator) {
+  for (const int id : {kKafka, kStale}) cluster_->stop_broker(id);
+  for (int i = 0; i < 2; ++i) produce(kAhead, "lost");
+  const auto epoch = [this] { return znodes_->partition_state("ledger", 0)->leader_epoch; };
+  const LeaderEpoch lost_epoch = epoch();
+  cluster_->stop_broker(kAhead);
+  ASSERT_NO_FATAL_FAILURE(restore());
+
+  // This state makes the reuse of the epoch certain, which otherwise depends on the timing.
+  znodes_->write("/brokers/topics/ledger/partitions/0/state",
+                 znodes::encode(znodes::PartitionState{
+                     BrokerId(kKafka), lost_epoch, ControllerEpoch(1), {BrokerId(kKafka)}}));
+  start(kKafka);
+  produce(kKafka, "new");
+  ASSERT_EQ(epoch(), lost_epoch);
+  start(kAhead);
+  ASSERT_TRUE(is_controller_soon(kAhead));
+  for (const int id : {kKafka, kAhead}) cluster_->stop_broker(id);
+  run_tool({"recover-metadata", "--config", cluster_->properties_file(kKafka), "--execute"});
+  for (const int id : {kAhead, kStale, kKafka}) start(id);
+  ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
+    return cluster_->explanation().find("offset 50 differs") != std::string::npos;
+  })) << cluster_->explanation();
+  EXPECT_EQ(leader(), -1);
+
+  run_tool({"kafka-leader-election", "--bootstrap-server", cluster_->address(kAhead),
+            "--election-type", "unclean", "--topic", "ledger", "--partition", "0"});
+  ASSERT_TRUE(is_in_sync_soon()) << cluster_->explanation();
+  for (const int id : {kStale, kAhead}) cluster_->stop_broker(id);
+  ASSERT_NO_FATAL_FAILURE(await_kafka_controller("after"));
+  ASSERT_EQ(leader(), kKafka);
+  const std::vector<KafkaRecord> records = records_of(cluster_->address(kKafka), "ledger");
+  EXPECT_EQ(std::ranges::count(records, "lost", &KafkaRecord::value), 100);
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 // Not in Kafka: tag 25 of a partition tells a follower the offset below which compaction has removed tombstones or transaction markers.
 // Tag 25 of a request (idle_wait_ms) lets the leader hold the fetch beyond max_wait_ms while the follower has nothing to copy. It also lets the leader
 // delay errors such as UNKNOWN_LEADER_EPOCH, because a follower that sends the tag interrupts its own fetch when the controller changes its role.
+// Tag 26 (is_inspection) lets the controller, as the debugging replica, read any replica up to its log end offset with ClusterAction.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -56,6 +57,7 @@ struct FetchRequest {
   Array<ForgottenTopic> forgotten_topics_data;
   std::string_view rack_id;
   int32_t idle_wait_ms = 0;
+  bool is_inspection = false;
 };
 
 inline void fields(Codec& c, FetchRequest::ReplicaState& m) {
@@ -95,6 +97,7 @@ inline void fields(Codec& c, FetchRequest& m) {
   c.field(m.forgotten_topics_data, "forgotten_topics_data", since(7));
   c.field(m.rack_id, "rack_id", since(11).or_dropped());
   c.tag(m.idle_wait_ms, 25, "idle_wait_ms", since(12).or_dropped());
+  c.tag(m.is_inspection, 26, "is_inspection", since(12).or_dropped());
 }
 
 struct FetchResponse {

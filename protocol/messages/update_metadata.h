@@ -26,6 +26,8 @@ struct UpdateMetadataRequest {
     LeaderEpoch last_epoch;
     Offset end;
     int8_t integrity = 0;
+    bool is_mismatched = false;
+    Offset differs_at{-1};
   };
   struct UpdateMetadataFullReplica {
     BrokerId broker{0};
@@ -91,6 +93,8 @@ inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataReplicaLog& m)
   c.field(m.last_epoch, "last_epoch");
   c.field(m.end, "end");
   c.field(m.integrity, "integrity");
+  c.tag(m.is_mismatched, 20, "is_mismatched", since(6));
+  c.tag(m.differs_at, 21, "differs_at", since(6));
 }
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataFullReplica& m) {
   c.field(m.broker, "broker");

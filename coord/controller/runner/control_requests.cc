@@ -50,7 +50,8 @@ std::string update_metadata(const MetadataSend& send, int16_t version) {
       state.is_restored = view.eligibility.is_restored;
       if (!view.logs.empty()) {
         auto& reported = logs.emplace_back();
-        for (const ReportedLog& log : view.logs) reported.push_back({log.broker, log.last_epoch, log.end, static_cast<int8_t>(log.integrity)});
+        for (const ReportedLog& log : view.logs)
+          reported.push_back({log.broker, log.last_epoch, log.end, static_cast<int8_t>(log.integrity), log.is_mismatched, log.differs_at});
         state.logs = reported;
       }
       if (!view.full_replicas.empty()) {

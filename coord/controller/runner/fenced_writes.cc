@@ -68,6 +68,14 @@ struct FencedWrites::Chunk {
 };
 
 void FencedWrites::perform(ZookeeperSession& session, int32_t epoch_version, const Effects& effects, Done done) {
+  if (!effects.removal_records.empty() && !effects.state_writes.empty()) {
+    Effects first, rest = effects;
+    first.removal_records = std::exchange(rest.removal_records, {});
+    auto then = [&session, epoch_version, rest = std::move(rest), done = std::move(done)](WritesEnd how, const std::vector<StateOutcome>&) mutable {
+      how == WritesEnd::done ? perform(session, epoch_version, rest, std::move(done)) : done(how, {});
+    };
+    return perform(session, epoch_version, first, std::move(then));
+  }
   std::shared_ptr<FencedWrites> self(new FencedWrites(session, epoch_version, std::move(done)));
   ++self->under_way_;  // until all have begun
   self->write_states(effects.state_writes);

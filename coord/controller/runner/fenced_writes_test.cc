@@ -48,6 +48,22 @@ TEST_F(FencedWritesTest, AnExpiryEndsARemoval_H34) {
   EXPECT_EQ(await_end(), WritesEnd::expired);
 }
 
+TEST_F(FencedWritesTest, ADistrustedLogIsRecordedBeforeTheElectionThatItLoses) {
+  const std::string state = "/brokers/topics/t/partitions/0/state",
+                    record = "/cluster/quokka_removed_replicas/2/t";
+  server_.put(state, "before");
+  const znodes::RemovalRecord distrusted{
+      {PartitionIndex(0), {TopicId{1, 1}, LeaderEpoch(3), znodes::Distrust::always}}};
+  Effects effects;
+  effects.removal_records = {{BrokerId(2), "t", distrusted}};
+  effects.state_writes = {{{"t", PartitionIndex(0)}, {.partition_epoch = PartitionEpoch(0)}}};
+  FencedWrites::perform(session_, 0, effects, record_end());
+  while (server_.data(state) == "before") ASSERT_TRUE(loop_.run_one());
+  ASSERT_TRUE(server_.has(record));
+  EXPECT_EQ(*znodes::parse_removal_record(record, *server_.data(record)), distrusted);
+  EXPECT_EQ(await_end(), WritesEnd::done);
+}
+
 TEST_F(FencedWritesTest, AnExpiryEndsAnEdit) {
   begin_assignment();
   server_.expire(session_.session_id());

@@ -15,10 +15,6 @@
 namespace quokka {
 namespace {
 
-// Kafka serves this replica id on followers too, and ListOffsets ignores the high watermark for it.
-constexpr BrokerId kDebuggingReplica{-2};
-// Every Kafka release that can share a cluster with Quokka has these versions.
-constexpr int16_t kProbeListOffsetsVersion = 5, kProbeFetchVersion = 12;
 constexpr int64_t kLatestOffset = -1, kEarliestOffset = -2;
 
 }  // namespace

@@ -11,6 +11,11 @@
 
 namespace quokka {
 
+// Kafka serves this replica id on followers too, and ListOffsets ignores the high watermark for it.
+inline constexpr BrokerId kDebuggingReplica{-2};
+// Every Kafka release that can share a cluster with Quokka has these versions.
+inline constexpr int16_t kProbeListOffsetsVersion = 5, kProbeFetchVersion = 12;
+
 // Each request serves a batch of partitions, and travels in the queue of control
 // requests. The controller's shell owns one for each registration of a Kafka broker, and calls it
 // on its loop.

@@ -1,4 +1,4 @@
-// Connects the LogProber of each Kafka broker to the core's log inquiries.
+// Connects the LogProber of each Kafka broker, and the RecordComparer, to the core's log inquiries.
 #include <utility>
 
 #include "coord/controller/runner/shell.h"
@@ -36,6 +36,21 @@ void ControllerRunner::Shell::probe_unreported_logs(BrokerId broker, BrokerEpoch
     answer.needs_probe = has_log && answer.log.end.value < 0;
     if (answer.needs_probe) prober.probe(tp);
   }
+}
+
+void ControllerRunner::Shell::compare_records(const TopicPartition& tp) {
+  const auto current_query = [this](const TopicPartition& partition) -> const RecordQuery* {
+    const auto inquiry = core_->inquiries().find(partition);
+    if (inquiry == core_->inquiries().end() || !inquiry->second.query) return nullptr;
+    return &*inquiry->second.query;
+  };
+  const auto on_results = [this](RecordComparer::Results results) {
+    post(RecordsCompared{std::move(results)});
+  };
+  if (!comparer_)
+    comparer_.emplace(ports_.loop, ports_.peers,
+                      RecordComparer::Callbacks{current_query, on_results});
+  comparer_->request(tp);
 }
 
 }  // namespace quokka

@@ -1,5 +1,5 @@
-// Reads and writes the znodes below /cluster/quokka_removed_replicas. Only the controller writes
-// them, so they need neither watches nor version checks.
+// Reads and writes the znodes below /cluster/quokka_removed_replicas. They need neither watches nor
+// version checks: the only other writer is MetadataRecovery, which ends the controller's term.
 #include "coord/controller/runner/cluster_reader.h"
 #include "coord/controller/runner/fenced_writes.h"
 #include "coord/znodes/removed_replica.h"

@@ -17,6 +17,7 @@
 #include "coord/controller/runner/log_prober.h"
 #include "coord/controller/runner/metadata_deltas.h"
 #include "coord/controller/runner/propagation_waits.h"
+#include "coord/controller/runner/record_comparer.h"
 #include "coord/controller/runner/topic_waits.h"
 #include "coord/session/zookeeper_session.h"
 #include "coord/state_change/state_change_log.h"
@@ -188,7 +189,8 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   // ---- Controllers of Kafka and earlier releases (foreign_controller.cc)
   void replace_if_foreign(const ZnodeStat& controller);
 
-  // ---- The logs of Kafka brokers (probed_logs.cc)
+  // ---- Reading the logs of replicas (probed_logs.cc)
+  void compare_records(const TopicPartition& tp);
   const LeaderAndIsr* state_awaiting_log(BrokerId broker, const TopicPartition& tp) const;
   void probe_unreported_logs(BrokerId broker, BrokerEpoch epoch, ReplicaAnswers& answers);
 
@@ -249,6 +251,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::unique_ptr<ControllerCore> core_;  // null until everything is read
   std::optional<MetadataDeltas> deltas_;  // exists while core_ does
   std::map<std::pair<BrokerId, BrokerEpoch>, LogProber> probers_;  // empty without core_
+  std::optional<RecordComparer> comparer_;  // from the first query of a term on
   std::optional<ControllerCounts> counts_;  // as counted since the last event ended
   size_t unclean_leader_elections_ = 0;     // of earlier terms
   znodes::KnownBrokers recorded_brokers_;

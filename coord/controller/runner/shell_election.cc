@@ -287,6 +287,7 @@ void ControllerRunner::Shell::resign(const char* why) {
   core_.reset();
   deltas_.reset();
   probers_.clear();
+  comparer_.reset();
   counts_.reset();
   brokers_since_.reset();
   moved_ = {};

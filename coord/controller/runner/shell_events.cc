@@ -96,6 +96,7 @@ void ControllerRunner::Shell::event_over() {
   log_waiting_deletions();
   log_inquiries();
   end_inquiries_later();
+  if (comparer_) comparer_->update();
   release_postponed_metadata();
   watch_unreadable_states();
   waits_.look();
@@ -247,6 +248,7 @@ void ControllerRunner::Shell::perform(Effects effects) {
   state_changes_.add(std::move(effects.state_changes));
   if (effects.wake_at) set_timer(*effects.wake_at);
   for (const Send& each : effects.sends) send(each);
+  for (const TopicPartition& tp : effects.record_queries) compare_records(tp);
   answer(effects);
   if (!effects.ask_unclean.empty()) {
     const bool otherwise = defaults_.unclean_leader_election_enable && defaults_.unclean_leader_election_enable();
@@ -315,6 +317,10 @@ void ControllerRunner::Shell::log_effects(const Effects& effects) {
   for (const RemovalRecordWrite& write : effects.removal_records)
     if (write.record.empty())
       log_info("Broker {} has no logs of removed replicas of topic {} left to delete", write.broker, write.topic);
+    else if (std::ranges::any_of(write.record, [](const auto& each) { return each.second.distrust != znodes::Distrust::none; }))
+      log_warn("Recording that logs of topic {} on broker {} may differ from the other replicas after the restore of ZooKeeper. In a cluster with Kafka "
+               "or an earlier release, such a log is replaced with a copy of the leader's if it loses an unclean election",
+               write.topic, write.broker);
     else
       log_info("Recording the removed replicas of topic {} on broker {}, which deletes their logs when it returns. Number of replicas: {}", write.topic,
                write.broker, write.record.size());
@@ -334,16 +340,19 @@ void ControllerRunner::Shell::log_election_by_logs(const StateWrite& write, cons
 // Partitions that have no leader although replicas are live.
 void ControllerRunner::Shell::log_inquiries() {
   size_t failed = 0, older = 0;
+  bool is_comparing = false;
   std::set<BrokerId> awaited;
   for (const auto& [tp, inquiry] : core_->inquiries()) {
     const PartitionPicture* partition = core_->picture().partition(tp);
     if (partition == nullptr || !partition->state) continue;
     ++(inquiry.is_restored ? older : failed);
+    is_comparing = is_comparing || (inquiry.query && !inquiry.mismatches);
     for (BrokerId id : partition->assignment.replicas)
       if (!inquiry.logs.contains(id) || (!inquiry.is_restored && inquiry.logs.at(id).end.value < 0)) awaited.insert(id);
   }
   if (older > 0)
     for (const BrokerId id : core_->awaited_brokers()) awaited.insert(id);
+  if (is_comparing && awaited.empty()) return;
   const std::string brokers = str(Replicas(awaited.begin(), awaited.end()));
   std::string text;
   if (older > 0 && awaited.empty())

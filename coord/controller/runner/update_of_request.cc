@@ -29,8 +29,9 @@ PartitionView partition_of(const State& state) {
                       state.is_restored,
                       {state.receivers.begin(), state.receivers.end()}};
   for (const auto& log : state.logs)
-    view.logs.push_back(
-        {log.broker, log.last_epoch, log.end, static_cast<LogIntegrity>(log.integrity)});
+    view.logs.push_back({log.broker, log.last_epoch, log.end,
+                         static_cast<LogIntegrity>(log.integrity), log.is_mismatched,
+                         log.differs_at});
   for (const auto& full : state.full_replicas)
     view.full_replicas.push_back({full.broker, static_cast<SpaceLevel>(full.space_level)});
   return view;

@@ -47,6 +47,7 @@ class CoreHarness {
   bool answers_where_logs_end = true;
   bool finishes_probes = true;
   std::map<std::pair<BrokerId, TopicPartition>, ReplicaLog> logs;
+  std::optional<RecordMismatches> mismatches = RecordMismatches();  // of every query; nullopt leaves the queries pending
 
   // ---- What was done
   std::vector<std::string> lines;
@@ -111,6 +112,11 @@ class CoreHarness {
     perform(core->handle(event));
     for (size_t i = sent_before; i < sent.size() && answers_where_logs_end && !is_dead(); ++i)
       if (const auto* send = std::get_if<LeaderAndIsrSend>(&sent[i])) answer_where_logs_end(LeaderAndIsrSend(*send));
+    RecordsCompared compared;
+    for (const TopicPartition& tp : std::exchange(queried_, {}))
+      if (const auto at = core->inquiries().find(tp); mismatches && at != core->inquiries().end() && at->second.query)
+        compared.partitions[tp] = {at->second.query->serial, *mismatches};
+    if (!compared.partitions.empty() && !is_dead()) handle(compared);
   }
 
   void perform(Effects effects) {
@@ -121,6 +127,7 @@ class CoreHarness {
         lines.push_back(str(send));
         sent.push_back(std::move(send));
       }
+      queried_.insert(queried_.end(), effects.record_queries.begin(), effects.record_queries.end());
       if (effects.alter_answer) alter_answer = effects.alter_answer;
       if (effects.shutdown_answer) shutdown_answer = effects.shutdown_answer;
       if (effects.reassign_answer) answered = effects.reassign_answer;
@@ -271,6 +278,7 @@ class CoreHarness {
   static std::string str(const Assignment& assignment) { return quokka::str(assignment); }
 
   ControllerConfig config_;
+  std::vector<TopicPartition> queried_;
 };
 
 }  // namespace quokka
