@@ -108,7 +108,7 @@ TEST_F(BrokerAccessTest, AnInspectionNeedsClusterActionButNeitherReadNorARole) {
     CallUnderTest call(cluster_.loop, request, 12);
     find_handled_api(static_cast<int16_t>(ApiKey::FETCH))->handle(*broker_.services, call.take());
     cluster_.loop.run_ready();
-    return call.answer<FetchResponse>()->message.responses[0].partitions[0].error_code;
+    return call.answer<FetchResponse>()->response.responses[0].partitions[0].error_code;
   };
   allow_cluster_action("User:broker");
   EXPECT_EQ(inspect(-2), ErrorCode::CLUSTER_AUTHORIZATION_FAILED);

@@ -11,13 +11,17 @@ namespace {
 
 // A foreign controller erases the mark only with an unclean election. Before the confirmation, the
 // config of the backup may have caused that, and not the operator.
-bool may_have_lost_restore_mark(const LeaderAndIsr& state, const ControllerElected& event,
-                                const Picture& picture) {
+bool may_have_lost_restore_mark(const TopicPartition& tp, const LeaderAndIsr& state,
+                                const ControllerElected& event, const Picture& picture) {
   const znodes::Generation& generation = event.generation;
   if (generation.is_confirmed || generation.members.empty()) return false;
   const bool is_foreign = state.controller_epoch < event.own_controllers_since &&
                           state.eligibility.outage_epoch.value < 0;
-  return is_foreign && (picture.broker(state.leader) == nullptr || !generation.awaited().empty());
+  const auto of_leader = event.removals.find(state.leader);
+  const bool is_distrusted = of_leader != event.removals.end() && of_leader->second.contains(tp) &&
+                             of_leader->second.at(tp).distrust == znodes::Distrust::always;
+  return is_foreign && (is_distrusted || picture.broker(state.leader) == nullptr ||
+                        !generation.awaited().empty());
 }
 
 }  // namespace
@@ -68,8 +72,8 @@ Effects ControllerCore::on(const ControllerElected& event) {
   inquiries_.set_generation(event.generation);
   if (!event.generation.is_applied && !event.generation.is_confirmed) distrust_all_states();
   for (const auto& [tp, state] : event.states)
-    if (may_have_lost_restore_mark(state, event, picture_) && picture_.partition(tp) != nullptr &&
-        !picture_.is_unreadable(tp))
+    if (may_have_lost_restore_mark(tp, state, event, picture_) &&
+        picture_.partition(tp) != nullptr && !picture_.is_unreadable(tp))
       inquiries_.begin(tp, true);
   deletions_.set_retired(event.retired);
   request_deletions(event.deletions);
@@ -543,7 +547,7 @@ Effects ControllerCore::on(const ElectionsRequested& event) {
   if (event.type == ElectionType::unclean)
     for (const TopicPartition& tp : event.partitions) {
       // The restore mark makes these replicas usable, and the election then distrusts the others.
-      if (removed_replicas_.has_only_distrusted(tp)) {
+      if (are_all_records_distrusted(tp)) {
         inquiries_.begin(tp, true);
         mark(tp);
       }

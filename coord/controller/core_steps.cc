@@ -143,6 +143,19 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp,
   return without_replicas(state, gone);
 }
 
+bool ControllerCore::are_all_records_distrusted(const TopicPartition& tp) const {
+  const PartitionPicture* partition = picture_.partition(tp);
+  if (partition == nullptr || !partition->state || picture_.is_unreadable(tp)) return false;
+  const LogInquiry* inquiry = inquiries_.find(tp);
+  const auto has_lost_its_log = [&](BrokerId id) {
+    if (inquiry == nullptr || !inquiry->logs.contains(id)) return false;
+    const ReplicaLog& log = inquiry->logs.at(id);
+    return log.end.value == 0 || log.integrity == LogIntegrity::recreated;
+  };
+  return removed_replicas_.has_live_distrusted(tp) &&
+         std::ranges::all_of(picture_.present(tp, *partition), has_lost_its_log);
+}
+
 bool ControllerCore::has_restarted(BrokerId id) const {
   return std::any_of(restarted_.begin(), restarted_.end(),
                      [id](const LiveBroker& broker) { return broker.view.id == id; });
@@ -167,9 +180,10 @@ std::optional<LeaderAndIsr> ControllerCore::decide_by_logs(const TopicPartition&
   if (progress == LogInquiries::Progress::needs_unclean) {
     // The config of a backup is not the operator's decision.
     const LogInquiry& inquiry = *inquiries_.find(tp);
-    const std::optional<bool> allowed = inquiry.is_forced || inquiry.is_restored
-                                            ? inquiry.is_forced
-                                            : unclean_allowed(tp.topic, effects);
+    const std::optional<bool> allowed =
+        inquiry.is_forced || inquiry.is_restored || are_all_records_distrusted(tp)
+            ? inquiry.is_forced
+            : unclean_allowed(tp.topic, effects);
     if (!allowed) return std::nullopt;
     may_elect = *allowed;
   }

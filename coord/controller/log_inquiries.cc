@@ -150,6 +150,9 @@ void LogInquiries::update_query(const TopicPartition& tp) {
                              !std::ranges::includes(generation_.ahead, generation_.scanned);
   std::optional query = RecordQuery{++last_serial_, {}, has_seen_foreign_broker_};
   for (const BrokerId id : picture_.partition(tp)->assignment.replicas) {
+    // A failed read must not overrule a difference that has been found before.
+    if (const znodes::RemovedReplica* record = picture_.removed_logs.find(id, tp))
+      query->needs_proof = query->needs_proof || record->distrust == znodes::Distrust::always;
     if (!picture_.is_online(id, tp)) continue;
     if (const auto log = inquiry.logs.find(id); log != inquiry.logs.end()) {
       if (log->second.end.value >= 0) query->logs.insert(*log);

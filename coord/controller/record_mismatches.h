@@ -38,7 +38,9 @@ class RecordMismatches {
       if (offset.value >= 0) brokers.insert({pair.first, pair.second});
     return brokers;
   }
-  bool empty() const { return offsets_.empty(); }
+  bool has_uncompared() const {
+    return std::ranges::any_of(offsets_, [](const auto& each) { return each.second.value < 0; });
+  }
 
  private:
   std::map<std::pair<BrokerId, BrokerId>, Offset> offsets_;

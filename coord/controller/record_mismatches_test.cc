@@ -166,6 +166,46 @@ TEST_F(RecordMismatchesTest, AKnownDifferenceOutlastsAnElectionByKafka) {
   EXPECT_EQ(requests_to(kKafka), "role;");
 }
 
+TEST_F(RecordMismatchesTest, AnElectionByKafkaBeforeTheConfirmationIsUndone) {
+  restore_with_mismatch();
+  generation.members = generation.reported = {kOne, kTwo, kKafka};
+  states[tp_] = {kKafka, state().leader_epoch.next(), {kKafka},
+                 false,  ControllerEpoch(++term_),    state().partition_epoch.next()};
+  own_controllers_since = ControllerEpoch(term_ + 1);
+  fail_over();
+  EXPECT_EQ(state().leader, kNoLeader);
+  EXPECT_EQ(requests_to(kOne).find("remove"), std::string::npos);
+}
+
+TEST_F(RecordMismatchesTest, AKnownDifferenceNeedsProofEvenWithoutAForeignBroker) {
+  with_eligibility.insert(kKafka);
+  restore_with_mismatch();
+  fail_over();
+  EXPECT_TRUE(core->inquiries().at(tp_).query->needs_proof);
+}
+
+TEST_F(RecordMismatchesTest, AMissingTopicZnodeRemovesNoLog) {
+  restore_with_mismatch();
+  topics.clear();
+  sent.clear();
+  fail_over();
+  EXPECT_EQ(requests_to(kKafka), "");
+}
+
+TEST_F(RecordMismatchesTest, ADistrustedLogBeatsAnEmptyOneButOnlyOnRequest) {
+  unclean_topics = {"t"};
+  stop(kKafka);
+  restore();
+  elect_uncleanly();
+  for (const BrokerId id : {kTwo, kOne}) stop(id);
+  logs[{kOne, tp_}] = {.end = Offset(0), .integrity = LogIntegrity::recreated, .start = Offset(0)};
+  for (const BrokerId id : {kKafka, kOne}) start(id);
+  for (int half = 0; half < 2; ++half) handle(LogInquiryHalfOver{});
+  EXPECT_EQ(state().leader, kNoLeader);
+  elect_uncleanly();
+  EXPECT_EQ(state().leader, kKafka);
+}
+
 TEST_F(RecordMismatchesTest, TheLastLogIsNotRemovedAndCanStillBeElected) {
   restore_with_mismatch();
   stop(kKafka);

@@ -50,14 +50,13 @@ RemovedReplicas::Removal* RemovedReplicas::find_distrusted(BrokerId broker,
   return is_found ? &found->second : nullptr;
 }
 
-bool RemovedReplicas::has_only_distrusted(const TopicPartition& tp) const {
-  const PartitionPicture* partition = picture_.partition(tp);
-  if (partition == nullptr || !partition->state || picture_.is_unreadable(tp)) return false;
-  return picture_.present(tp, *partition).empty() &&
-         std::ranges::any_of(partition->assignment.replicas, [&](BrokerId id) {
-           return picture_.is_eligible(id) && has_unusable_log(picture_, id, tp) &&
-                  !has_older_log(picture_, id, tp);
-         });
+bool RemovedReplicas::has_live_distrusted(const TopicPartition& tp) const {
+  return std::ranges::any_of(picture_.partition(tp)->assignment.replicas, [&](BrokerId id) {
+    const std::set<TopicPartition>* offline = picture_.offline_dirs(id);
+    return picture_.is_eligible(id) && has_unusable_log(picture_, id, tp) &&
+           !has_older_log(picture_, id, tp) && removals_.at(id).at(tp).step == Step::pending &&
+           (offline == nullptr || !offline->contains(tp));
+  });
 }
 
 // A broker also confirms the removal of a log that a failed disk hides. It then creates no new one.
@@ -185,6 +184,9 @@ bool RemovedReplicas::is_trusted_again(BrokerId broker, const TopicPartition& tp
 // with a distrusted log.
 bool RemovedReplicas::may_have_last_copy(BrokerId broker, const TopicPartition& tp,
                                          const Removal& removal) const {
+  // The topic's znode may have been removed by mistake.
+  if (removal.replica.distrust != znodes::Distrust::none && picture_.partition(tp) == nullptr)
+    return true;
   const bool is_doubtful = removal.replica.distrust != znodes::Distrust::none ||
                            (removal.may_be_replaced && !picture_.broker(broker)->has_eligibility);
   if (!is_doubtful || !is_assigned(broker, tp) || picture_.is_deleting(tp.topic)) return false;

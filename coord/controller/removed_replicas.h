@@ -35,8 +35,8 @@ class RemovedReplicas {
   // Takes effect when the state is no longer marked as restored. Distrust::none withdraws it.
   void distrust(BrokerId broker, const TopicPartition& tp, LeaderEpoch leader_epoch,
                 znodes::Distrust distrust);
-  // Returns true if the partition has live replicas, but all of them are distrusted.
-  bool has_only_distrusted(const TopicPartition& tp) const;
+  // Returns true if a live replica still has its distrusted log. The partition must exist.
+  bool has_live_distrusted(const TopicPartition& tp) const;
 
   void on_role_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
   void on_log_dirs_changed(const std::set<BrokerId>& brokers);

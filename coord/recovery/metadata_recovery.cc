@@ -63,12 +63,15 @@ void raise_leader_epoch(const TopicPartition& tp, const StoredZnode& znode,
   ops.push_back(znode.put(znodes::encode(*state)));
 }
 
-// Returns true if the controller has removed replicas of the topic from this broker.
-bool has_removed_replicas(const StoredZnode& znode) {
+// Returns true if the controller has removed replicas of the topic from this broker. A distrusted
+// replica is in the same record, but stays assigned.
+bool has_removed_replicas(const StoredZnode& znode, const znodes::Topic& topic, BrokerId broker) {
   if (!znode.exists) return false;
   const auto record = znodes::parse_removal_record(znode.path, znode.data.value_or(""));
-  return !record || std::ranges::any_of(*record, [](const auto& each) {
-    return each.second.distrust == znodes::Distrust::none;
+  return !record || std::ranges::any_of(*record, [&](const auto& each) {
+    const auto replicas = topic.partitions.find(each.first);
+    return each.second.distrust == znodes::Distrust::none || replicas == topic.partitions.end() ||
+           std::ranges::count(replicas->second, broker) == 0;
   });
 }
 
@@ -84,7 +87,9 @@ void add_removal_record(znodes::RemovalRecord record, const StoredZnode& znode,
                         std::span<const StoredZnode> parents, std::vector<ZkOp>& ops) {
   if (record.empty()) return;
   if (auto stored = znodes::parse_removal_record(znode.path, znode.data.value_or("")))
-    record.merge(*stored);
+    for (const auto& [index, replica] : *stored)
+      if (!record.contains(index) || replica.distrust > record[index].distrust)
+        record[index] = replica;
   for (const StoredZnode& parent : parents)
     if (!parent.exists) ops.push_back(ZkOp::create(parent.path, std::nullopt));
   ops.push_back(znode.put(znodes::encode_removal_record(record)));
@@ -273,9 +278,6 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
                                                       const StoredZnodes& now) {
   const StoredZnode &znode = now[0], &config = now[1], &deletion = now[2], &removals = now[3];
   Ops ops = std::vector<ZkOp>();
-  // These removals are newer than the logs.
-  if (has_removed_replicas(removals) && (generation_.is_confirmed || !settings_.is_ahead))
-    return ops;
   Result<znodes::Topic> stored =
       znode.exists ? znodes::parse_topic(topic.name, znode.data.value_or("")) : znodes::Topic();
   if (!stored && !settings_.stamp) return stored.error();
@@ -283,6 +285,10 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     settings_.report("Skip topic " + topic.name + ": " + stored.error().message);
     return ops;
   }
+  // These removals are newer than the logs.
+  if (has_removed_replicas(removals, *stored, logs_.broker) &&
+      (generation_.is_confirmed || !settings_.is_ahead))
+    return ops;
   if (!topic.id.is_zero() && !stored->id.is_zero() && stored->id != topic.id)
     return resolve_other_id(topic.name, logs, znode, *stored);
   if (!znode.exists) ops = recover_configs(topic, logs.is_tiered, config);

@@ -234,6 +234,12 @@ TEST_F(MetadataRecoveryTest, OnlyAStoppedBrokerIsGivenUpAndItsLateScanWarns) {
   // Unlike a removal, that record does not keep the broker from adding its other partitions.
   ASSERT_TRUE(run({"c1", BrokerId(2), {{{"orders", kOrdersId}, {{PartitionIndex(1)}}}}}, {}));
   EXPECT_EQ(topic().partitions.size(), 2u);
+
+  znodes::Topic reassigned = topic();
+  reassigned.partitions[kFirst] = {BrokerId(1)};
+  zookeeper_.put(znodes::topic_path("orders"), znodes::encode(reassigned));
+  ASSERT_TRUE(recover(2));
+  EXPECT_EQ(topic(), reassigned);
 }
 
 TEST_F(MetadataRecoveryTest, TheStateOfAnUnassignedPartitionIsReplaced) {

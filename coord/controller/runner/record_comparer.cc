@@ -129,8 +129,13 @@ void RecordComparer::advance(const TopicPartition& tp) {
   for (; next && loop_.now() < silent_until_[next->broker]; next = comparison.advance())
     comparison.on_sample(*next, {});
   if (!next) {
-    results_[tp] = {comparison.query().serial, comparison.mismatches()};
-    if (comparison.may_improve()) failed_.insert(tp);
+    const bool has_failed = comparison.may_improve();
+    if (has_failed) {
+      failed_.insert(tp);
+      failing_since_.try_emplace(tp, loop_.now());
+    }
+    if (!has_failed || loop_.now() >= failing_since_.at(tp) + kFailureWithheldFor)
+      results_[tp] = {comparison.query().serial, comparison.mismatches()};
     running_.erase(tp);
     return;
   }

@@ -27,7 +27,10 @@ class RecordComparer {
 
   RecordComparer(Loop& loop, Peers& peers, Callbacks callbacks);
 
-  void request(const TopicPartition& tp) { requested_.insert(tp); }
+  void request(const TopicPartition& tp) {
+    requested_.insert(tp);
+    failing_since_.erase(tp);
+  }
   // Drops the withdrawn queries and begins the requested ones. Call it after each event.
   void update();
 
@@ -39,6 +42,8 @@ class RecordComparer {
   static constexpr Duration kRetryPause = Duration::seconds(5);
   // After a timeout, the other reads from that broker fail at once for the same duration.
   static constexpr Duration kReadTimeout = Duration::seconds(30);
+  // A pending unclean election would replace whole logs because of a result with failed reads.
+  static constexpr Duration kFailureWithheldFor = Duration::seconds(40);
 
   struct Running {
     Running(Loop& loop, const RecordQuery& query) : comparison(query), read(loop) {}
@@ -56,6 +61,7 @@ class RecordComparer {
   std::set<TopicPartition> requested_, failed_;
   std::map<TopicPartition, Running> running_;
   std::map<BrokerId, MonoTime> silent_until_;
+  std::map<TopicPartition, MonoTime> failing_since_;
   Results results_;
   Scope scope_;
   Scope::Timer retry_{scope_};

@@ -210,21 +210,23 @@ TEST_F(RecordComparerTest, AnEarlierReleaseReportsNoEpochs) {
 
 TEST_F(RecordComparerTest, OnlyAFailedReadIsRepeated) {
   kafka_.error = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
-  EXPECT_EQ(compare(), "unknown");
+  EXPECT_EQ(compare(), "pending");
+  loop_.advance(Duration::seconds(41));
+  EXPECT_EQ(verdict(), "unknown");
   kafka_.error = ErrorCode::NONE;
   loop_.advance(Duration::seconds(60));
   EXPECT_EQ(verdict(), "equal");
   EXPECT_EQ(results_.size(), 2u);
 }
 
-TEST_F(RecordComparerTest, ASilentBrokerCostsOneTimeoutForAllPartitions) {
+TEST_F(RecordComparerTest, ASilentBrokerDoesNotCostATimeoutForEachPartition) {
   kafka_.is_silent = true;
   EXPECT_EQ(compare(true, 100), "pending");
-  loop_.advance(Duration::seconds(31));
+  loop_.advance(Duration::seconds(91));
   ASSERT_EQ(verdict(), "unknown");
   EXPECT_EQ(results_.back().size(), 100u);
   kafka_.is_silent = false;
-  loop_.advance(Duration::seconds(60));
+  loop_.advance(Duration::seconds(70));
   EXPECT_EQ(verdict(), "equal");
 }
 

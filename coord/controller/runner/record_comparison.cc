@@ -69,7 +69,7 @@ std::optional<RecordComparison::Read> RecordComparison::advance() {
 }
 
 bool RecordComparison::may_improve() const {
-  return !mismatches_.empty() &&
+  return mismatches_.has_uncompared() &&
          std::ranges::any_of(samples_, [](const auto& each) { return each.second.end.value < 0; });
 }
 
@@ -134,11 +134,11 @@ std::optional<bool> RecordComparison::compare_timestamps(Pair pair, Offset first
     if (a == nullptr || b == nullptr) return false;
     std::map<Offset, Record> found = a->records;
     found.insert(b->records.begin(), b->records.end());
-    if (found.empty() || found.begin()->first >= end) break;
+    if (found.empty() || found.begin()->first >= end) return std::nullopt;
     if (found.begin()->first >= first) return a->records == b->records;
     timestamp_ms = std::min(found.begin()->second.timestamp_ms, INT64_MAX - 1) + 1;
   }
-  return std::nullopt;
+  return false;
 }
 
 const RecordComparison::Sample* RecordComparison::sample(const Read& read) {

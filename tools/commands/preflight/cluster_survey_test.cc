@@ -28,8 +28,8 @@ Facts survey_during_restore(bool explains) {
     }
     return ScriptedBroker::body_of(response, request.version);
   };
-  ScriptedBroker broker({ApiKey::METADATA, ApiKey::DESCRIBE_CLUSTER, ApiKey::LEADER_AND_ISR,
-                         ApiKey::CONSUMER_GROUP_HEARTBEAT},
+  ScriptedBroker broker({ApiKey::API_VERSIONS, ApiKey::METADATA, ApiKey::DESCRIBE_CLUSTER,
+                         ApiKey::LEADER_AND_ISR, ApiKey::CONSUMER_GROUP_HEARTBEAT},
                         [&](const quokka::testing::ScriptedRequest& request) {
                           return respond(request, broker.port());
                         });
