@@ -33,6 +33,7 @@ Facts survey_during_restore(bool explains) {
                         [&](const quokka::testing::ScriptedRequest& request) {
                           return respond(request, broker.port());
                         });
+  broker.know_api_versions_to(ApiVersionsRequest::kVersionMax);
   broker.start();
   BlockingClientSettings settings;
   settings.servers = {{"127.0.0.1", broker.port()}};
