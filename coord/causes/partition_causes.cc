@@ -142,30 +142,33 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
   if (partition.logs.empty()) return;
   problem.advice.insert(0, unread_log_advice(partition));
   problem.cause += " " + describe_logs(partition.logs);
-  problem.advice += " It elects broker " + std::to_string(partition.logs.front().broker.value) +
-                    ", and the other replicas set aside the records that this one lacks.";
-  if (!partition.offline_replicas.empty())
-    problem.advice +=
-        " A Kafka broker that is absent then deletes its whole log of the partition when it "
-        "returns.";
   std::vector<BrokerId> mismatched;
   for (const ReportedLog& log : partition.logs)
     if (log.is_mismatched || log.end.value < 0) mismatched.push_back(log.broker);
   std::erase(mismatched, partition.logs.front().broker);
-  if (!mismatched.empty()) {
+  const auto differs = [](const ReportedLog& log) { return log.differs_at.value >= 0; };
+  if (std::ranges::any_of(partition.logs, differs)) {
     problem.cause +=
-        " Records can differ if Kafka or an earlier release was the controller on the restored "
+        " Records differ if Kafka or an earlier release was the controller on the restored "
         "ZooKeeper while clients were writing.";
-    problem.advice +=
-        " The whole log is replaced on " + brokers_text(mismatched) +
-        ". To keep such a log instead, run no election: stop the brokers whose records you give "
-        "up, move the partition's directory out of their log directories, and start them again.";
+  } else {
+    problem.cause +=
+        " A shorter log can end in records that the others lack. Retention and compaction can also "
+        "remove the records that would show it.";
+    if (std::ranges::count(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity) > 0)
+      problem.advice.insert(0,
+                            "If a Kafka broker has led or followed since the restore, restart it, "
+                            "which may end the wait. ");
   }
-  if (std::ranges::count(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity) > 0)
-    problem.advice +=
-        " In a cluster with Kafka brokers, such records are deleted instead. So first restart the "
-        "Kafka brokers that have run during the restore, which may end the wait. Otherwise copy "
-        "the partition's directory on every broker before the election.";
+  problem.advice += " It elects broker " + std::to_string(partition.logs.front().broker.value) +
+                    ", and the other replicas set aside the records that this one lacks.";
+  if (!mismatched.empty())
+    problem.advice += " The whole log is replaced on " + brokers_text(mismatched) + ".";
+  problem.advice +=
+      " A Kafka broker deletes such records instead, also if it returns later, so copy its "
+      "directory of the partition first. To keep another log, run no election: stop the brokers "
+      "whose records you give up, move the partition's directory out of their log directories, and "
+      "start them again.";
 }
 
 }  // namespace

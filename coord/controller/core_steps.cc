@@ -230,9 +230,9 @@ void ControllerCore::propose(Effects& effects, Proposal proposal) {
     proposal.state.leader_epoch = epoch_after_outage(proposal.state, replicas, is_restored);
   if (ends_outage) proposal.state.eligibility.outage_epoch = proposal.state.leader_epoch;
   if (ends_outage && is_restored)
-    for (const BrokerId id : difference(replicas, proposal.state.isr))
+    for (const BrokerId id : replicas)
       removed_replicas_.distrust(id, proposal.tp, proposal.state.leader_epoch,
-                                 inquiries_.distrust_of(id, proposal.tp, proposal.state.leader));
+                                 inquiries_.distrust_of(id, proposal.tp, proposal.state));
   proposal.state.controller_epoch = epoch_;
   effects.state_writes.push_back(
       {proposal.tp, proposal.state, picture_.topic(proposal.tp.topic)->created});

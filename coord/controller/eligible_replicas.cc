@@ -69,6 +69,7 @@ Eligibility EligibleReplicas::after(const TopicPartition& tp, const LeaderAndIsr
     return log != inquiry->logs.end() && log->second.integrity == LogIntegrity::recreated;
   };
   for (const BrokerId id : difference(partition.assignment.replicas, next.isr)) {
+    if (has_unusable_log(picture_, id, tp)) continue;
     if (contains(before.isr, id) || contains(stored.eligible, id))
       (commits || has_lost_records(id) ? result.last_known : result.eligible).push_back(id);
     else if (contains(stored.last_known, id) || contains(asked.receivers, id))

@@ -182,11 +182,12 @@ bool LogInquiries::on_records_compared(const TopicPartition& tp, const RecordRes
 }
 
 znodes::Distrust LogInquiries::distrust_of(BrokerId id, const TopicPartition& tp,
-                                           BrokerId leader) const {
+                                           const LeaderAndIsr& elected) const {
   using znodes::Distrust;
+  if (quokka::contains(elected.isr, id)) return Distrust::none;
   const LogInquiry& inquiry = *find(tp);
   if (inquiry.mismatches && inquiry.query->logs.contains(id))
-    return inquiry.mismatches->find(id, leader) ? Distrust::always : Distrust::none;
+    return inquiry.mismatches->find(id, elected.leader) ? Distrust::always : Distrust::none;
   return has_seen_foreign_broker_ ? Distrust::always : Distrust::if_mixed;
 }
 

@@ -122,8 +122,9 @@ class LogInquiries {
 
   // Returns the logs of the live replicas, beginning with the one that would be elected.
   std::vector<ReportedLog> ranked_logs(const TopicPartition& tp) const;
-  // Decides whether a replica may keep its log if `leader` wins the election after a restore.
-  znodes::Distrust distrust_of(BrokerId id, const TopicPartition& tp, BrokerId leader) const;
+  // Decides whether a replica may keep its log when `elected` replaces a restored state.
+  znodes::Distrust distrust_of(BrokerId id, const TopicPartition& tp,
+                               const LeaderAndIsr& elected) const;
 
  private:
   void update_query(const TopicPartition& tp);

@@ -159,7 +159,15 @@ bool has_unusable_log(const Picture& picture, BrokerId id, const TopicPartition&
   // The record precedes the election, and counts only for the replicas that have lost it.
   const PartitionPicture* partition = picture.partition(tp);
   if (partition == nullptr || !partition->state) return partition != nullptr;
-  return !partition->state->eligibility.is_restored && !contains(partition->state->isr, id);
+  const LeaderAndIsr& state = *partition->state;
+  if (state.eligibility.is_restored) return false;
+  // A foreign controller ignores the records. If it has left no trusted replica in the ISR, one
+  // log must stay, because it has the records that were committed since.
+  const auto is_trusted = [&](BrokerId each) {
+    return picture.removed_logs.find(each, tp) == nullptr;
+  };
+  if (state.isr.empty() || std::ranges::any_of(state.isr, is_trusted)) return true;
+  return id != (state.leader.value >= 0 ? state.leader : state.isr.front());
 }
 
 bool has_foreign_broker(const Picture& picture) {

@@ -166,6 +166,19 @@ TEST_F(RecordMismatchesTest, AKnownDifferenceOutlastsAnElectionByKafka) {
   EXPECT_EQ(requests_to(kKafka), "role;");
 }
 
+TEST_F(RecordMismatchesTest, AReplicaThatKafkaHasAdmittedLeavesTheIsrAgain) {
+  stop(kKafka);
+  restore();
+  elect_uncleanly();
+  registered[kKafka] = BrokerEpoch(++zxid_);
+  states[tp_].leader = kKafka;
+  states[tp_].isr = {kKafka, kOne};
+  fail_over();
+  EXPECT_EQ(state().isr, Replicas{kOne});
+  EXPECT_TRUE(state().eligibility.eligible.empty());
+  EXPECT_EQ(requests_to(kKafka), "remove;");
+}
+
 TEST_F(RecordMismatchesTest, AnElectionByKafkaBeforeTheConfirmationIsUndone) {
   restore_with_mismatch();
   generation.members = generation.reported = {kOne, kTwo, kKafka};

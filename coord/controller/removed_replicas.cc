@@ -7,13 +7,19 @@ namespace quokka {
 void RemovedReplicas::load(const RecordedRemovals& recorded) {
   for (const auto& [broker, replicas] : recorded)
     for (const auto& [tp, replica] : replicas) {
-      const Removal& removal =
-          removals_[broker][tp] = {replica, Step::pending, is_assigned(broker, tp)};
-      if (is_obsolete(broker, tp, removal))
+      removals_[broker][tp] = {replica, Step::pending, is_assigned(broker, tp)};
+      if (replica.distrust == znodes::Distrust::none &&
+          is_obsolete(broker, tp, removals_[broker][tp]))
         forget(broker, tp);
       else
         picture_.removed_logs.put(broker, tp, replica);
     }
+  // Whether a distrusted replica is needed depends on the records of the other replicas.
+  for (const auto& [broker, replicas] : recorded)
+    for (const auto& [tp, replica] : replicas)
+      if (replica.distrust != znodes::Distrust::none &&
+          is_obsolete(broker, tp, removals_.at(broker).at(tp)))
+        forget(broker, tp);
 }
 
 void RemovedReplicas::remove(const TopicPartition& tp, const Replicas& replicas) {
@@ -173,8 +179,7 @@ bool RemovedReplicas::is_trusted_again(BrokerId broker, const TopicPartition& tp
   const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
   if (!state) return !picture_.is_unreadable(tp);
   if (state->eligibility.is_restored) return false;  // The election decides.
-  // The replica has won the election, or a foreign controller has admitted it since.
-  if (contains(state->isr, broker) || contains(state->eligibility.eligible, broker)) return true;
+  if (contains(state->isr, broker) && !has_unusable_log(picture_, broker, tp)) return true;
   return distrust == znodes::Distrust::if_mixed && picture_.broker(broker) != nullptr &&
          !has_foreign_broker(picture_);
 }

@@ -19,8 +19,10 @@ constexpr std::array<StrayReasonText, 9> kStrayReasons{{
     {"tail-after-outage", "the leader that was elected after an outage lacked these records"},
     {"outdated-copy", "the compacted log was outdated, and was replicated again from its start"},
     {"topic-replaced", "the topic was deleted and created again"},
-    {"removed-after-outage", "the replica was moved away during or after an outage of replicas"},
-    {"removed-after-restore", "the replica was removed before a ZooKeeper restore was confirmed"},
+    {"removed-after-outage",
+     "the replica was moved away or replaced during or after an outage of replicas"},
+    {"removed-after-restore",
+     "the replica was removed or replaced before a ZooKeeper restore was confirmed"},
     {"tail-after-restore", "the leader lacked these records after a ZooKeeper restore"},
     {"mirror-diverged", "the source of the mirror lacked these records"},
 }};

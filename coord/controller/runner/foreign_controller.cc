@@ -5,6 +5,7 @@
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/recovery.h"
+#include "coord/znodes/removed_replica.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -43,17 +44,20 @@ void ControllerRunner::Shell::replace_if_foreign(const ZnodeStat& controller) {
     const ClusterViewPtr view = self.ports_.view.get();
     const auto number = znodes::parse_controller_epoch(epoch.data.value_or(""));
     const bool is_view_current = number && *number == view->controller_epoch();
-    if (generation->is_confirmed && !(is_view_current && may_have_restore_mark(*view, *generation)))
+    const bool may_have_distrusted = generation->number > 0 && (*now)[4].stat.children > 0;
+    if (generation->is_confirmed && !may_have_distrusted &&
+        !(is_view_current && may_have_restore_mark(*view, *generation)))
       return;
     log_warn(
         "Replacing the controller, because ZooKeeper was restored. Kafka and releases up to 0.4.0 "
-        "cannot elect the leaders of partitions that wait for the comparison of their logs");
+        "can neither compare the logs of the replicas nor replace those that differ");
     self.foreign_epoch_version_ = epoch.stat.version;
     self.begin_election();
   };
   read_znodes(ports_.session,
               {std::string(znodes::kControllerEpoch), std::string(znodes::kController),
-               std::string(znodes::kControllerRun), std::string(znodes::kGeneration)},
+               std::string(znodes::kControllerRun), std::string(znodes::kGeneration),
+               std::string(znodes::kRemovedReplicas)},
               in_term(decide));
 }
 

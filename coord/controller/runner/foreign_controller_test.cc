@@ -73,6 +73,13 @@ TEST_F(ForeignControllerTest, ARestoreMarkOutlastsItAlsoAfterTheConfirmation) {
   EXPECT_EQ(cluster_.state("t", 0).isr.size(), 3u);
 }
 
+TEST_F(ForeignControllerTest, APendingRemovalReplacesItOnlyIfThereWasARestore) {
+  cluster_.zookeeper.put("/cluster/quokka_removed_replicas/3", std::nullopt);
+  EXPECT_EQ(epoch_after_audits(), "1");
+  store_generation(true);
+  EXPECT_EQ(epoch_after_audits(), "2");
+}
+
 TEST_F(ForeignControllerTest, AFailingBrokerTakesTheRoleFromKafkaOnlyOnceAMinute) {
   cluster_.stop(2);
   store_generation(false);
