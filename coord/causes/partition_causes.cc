@@ -152,9 +152,11 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
         " Records differ if Kafka or an earlier release was the controller on the restored "
         "ZooKeeper while clients were writing.";
   } else {
-    problem.cause +=
-        " A shorter log can end in records that the others lack. Retention and compaction can also "
-        "remove the records that would show it.";
+    if (partition.offline_replicas.empty())
+      problem.cause +=
+          " A shorter log can end in records that the others lack. Retention and compaction can "
+          "also "
+          "remove the records that would show it.";
     if (std::ranges::count(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity) > 0)
       problem.advice.insert(0,
                             "If a Kafka broker has led or followed since the restore, restart it, "

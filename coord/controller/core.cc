@@ -24,6 +24,14 @@ bool may_have_lost_restore_mark(const TopicPartition& tp, const LeaderAndIsr& st
                         !generation.awaited().empty());
 }
 
+bool is_isr_stranded(const Picture& picture, BrokerId distrusted, const TopicPartition& tp) {
+  const PartitionPicture* partition = picture.partition(tp);
+  if (partition == nullptr || !partition->state || picture.is_unreadable(tp)) return false;
+  const Replicas& isr = partition->state->isr;
+  return contains(isr, distrusted) && has_unusable_log(picture, distrusted, tp) &&
+         intersection(isr, picture.present(tp, *partition)).empty();
+}
+
 }  // namespace
 
 Effects ControllerCore::handle(const ControllerEvent& event) {
@@ -78,6 +86,10 @@ Effects ControllerCore::on(const ControllerElected& event) {
   deletions_.set_retired(event.retired);
   request_deletions(event.deletions);
   removed_replicas_.load(event.removals);
+  // A foreign controller has admitted a distrusted replica, and no other member can take over.
+  for (const auto& [id, replicas] : event.removals)
+    for (const auto& [tp, replica] : replicas)
+      if (is_isr_stranded(picture_, id, tp)) inquiries_.begin(tp, true);
   elections_.request_preferred(event.preferred_election);
   remove_preferred_election_ = true;
   reassignments_.request_by_znode(event.reassignments);

@@ -175,15 +175,15 @@ bool ControllerCore::can_improve(const TopicPartition& tp, const LeaderAndIsr& s
 
 std::optional<LeaderAndIsr> ControllerCore::decide_by_logs(const TopicPartition& tp,
                                                            Effects& effects) const {
+  if (are_all_records_distrusted(tp)) return inquiries_.decide(tp, false);
   const LogInquiries::Progress progress = inquiries_.progress(tp);
   bool may_elect = progress == LogInquiries::Progress::complete;
   if (progress == LogInquiries::Progress::needs_unclean) {
     // The config of a backup is not the operator's decision.
     const LogInquiry& inquiry = *inquiries_.find(tp);
-    const std::optional<bool> allowed =
-        inquiry.is_forced || inquiry.is_restored || are_all_records_distrusted(tp)
-            ? inquiry.is_forced
-            : unclean_allowed(tp.topic, effects);
+    const std::optional<bool> allowed = inquiry.is_forced || inquiry.is_restored
+                                            ? inquiry.is_forced
+                                            : unclean_allowed(tp.topic, effects);
     if (!allowed) return std::nullopt;
     may_elect = *allowed;
   }

@@ -86,6 +86,11 @@ bool LogInquiries::can_compare(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   const Replicas online = picture_.online(tp, partition);
   if (online.size() != 1) return !online.empty();
+  // The only usable log may be empty, and must not displace a distrusted one then.
+  for (const BrokerId id : partition.assignment.replicas)
+    if (picture_.is_eligible(id) && has_unusable_log(picture_, id, tp) &&
+        !has_older_log(picture_, id, tp))
+      return true;
   const std::optional<LeaderAndIsr>& state = partition.state;
   const bool was_seen_to_fail =
       state && state->isr == online && state->eligibility.shared_end.value >= 0;

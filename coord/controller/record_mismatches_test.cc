@@ -26,7 +26,23 @@ class RecordMismatchesTest : public ::testing::Test, public CoreHarness {
     fail_over();
   }
 
-  void fail_over() { elect(ControllerEpoch(++term_)); }
+  void fail_over() {
+    elect(ControllerEpoch(++term_));
+    let_leader_respond();
+  }
+  void let_leader_respond() {
+    if (registered.contains(state().leader))
+      handle(LeaderAndIsrAnswered{
+          state().leader, registered.at(state().leader), {{tp_, ErrorCode::NONE}}});
+  }
+  void let_kafka_admit_itself() {
+    stop(kKafka);
+    restore();
+    elect_uncleanly();
+    registered[kKafka] = BrokerEpoch(++zxid_);
+    states[tp_].leader = kKafka;
+    states[tp_].isr = {kKafka, kOne};
+  }
   void restore() {
     generation = {1, {}, {}, false, false};
     fail_over();
@@ -48,6 +64,7 @@ class RecordMismatchesTest : public ::testing::Test, public CoreHarness {
   void elect_uncleanly() {
     sent.clear();
     handle(ElectionsRequested{ElectionType::unclean, {tp_}});
+    let_leader_respond();
   }
   // Lists the requests about the partition since the last start or unclean election.
   std::string requests_to(BrokerId id) const {
@@ -129,6 +146,7 @@ TEST_F(RecordMismatchesTest, AScannedLogStaysDistrustedThroughReassignmentsAndAn
     handle(ReassignmentZnodeChanged{{{tp_, replicas}}});
     ASSERT_EQ(topics["t"].partitions[tp_.partition].replicas, replicas);
   }
+  let_leader_respond();
   with_eligibility.insert(kKafka);
   start(kKafka);
   EXPECT_EQ(requests_to(kKafka), "remove;");
@@ -167,15 +185,49 @@ TEST_F(RecordMismatchesTest, AKnownDifferenceOutlastsAnElectionByKafka) {
 }
 
 TEST_F(RecordMismatchesTest, AReplicaThatKafkaHasAdmittedLeavesTheIsrAgain) {
+  let_kafka_admit_itself();
+  elect(ControllerEpoch(++term_));
+  EXPECT_EQ(requests_to(kKafka), "") << "the new leader may have failed";
+  let_leader_respond();
+  EXPECT_EQ(state().isr, Replicas{kOne});
+  EXPECT_TRUE(state().eligibility.eligible.empty());
+  EXPECT_EQ(requests_to(kKafka), "remove;");
+}
+
+TEST_F(RecordMismatchesTest, AnAdmittedReplicaIsComparedIfNoOtherCanTakeOver) {
+  let_kafka_admit_itself();
+  registered.erase(kOne);
+  fail_over();
+  EXPECT_TRUE(state().eligibility.is_restored);
+  start(kOne);
+  EXPECT_EQ(state().isr.size(), 3u);
+  EXPECT_TRUE(removals.empty());
+}
+
+TEST_F(RecordMismatchesTest, AWipedSoleKafkaLeaderDoesNotDisplaceADistrustedLog) {
+  for (const BrokerId id : {kOne, kTwo}) stop(id);
+  restore();
+  elect_uncleanly();
+  handle(ControlledShutdownRequested{kKafka, registered.at(kKafka)});
+  stop(kKafka);
+  logs[{kKafka, tp_}] = {.end = Offset(0), .start = Offset(0), .is_probed = true};
+  for (const BrokerId id : {kOne, kKafka}) start(id);
+  for (int half = 0; half < 2; ++half) handle(LogInquiryHalfOver{});
+  EXPECT_EQ(state().leader, kNoLeader);
+  elect_uncleanly();
+  EXPECT_EQ(state().leader, kOne);
+}
+
+TEST_F(RecordMismatchesTest, ALogThatWasReassignedAwayIsRemovedAfterItsTopic) {
   stop(kKafka);
   restore();
   elect_uncleanly();
-  registered[kKafka] = BrokerEpoch(++zxid_);
-  states[tp_].leader = kKafka;
-  states[tp_].isr = {kKafka, kOne};
-  fail_over();
-  EXPECT_EQ(state().isr, Replicas{kOne});
-  EXPECT_TRUE(state().eligibility.eligible.empty());
+  handle(ReassignmentZnodeChanged{{{tp_, {kOne, kTwo}}}});
+  handle(TopicDeletionsRequested{{"t"}});
+  for (const BrokerId id : {kOne, kTwo})
+    handle(StopReplicaAnswered{id, registered.at(id), {{tp_, ErrorCode::NONE}}});
+  ASSERT_TRUE(topics.empty());
+  start(kKafka);
   EXPECT_EQ(requests_to(kKafka), "remove;");
 }
 

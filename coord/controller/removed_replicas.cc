@@ -65,8 +65,16 @@ bool RemovedReplicas::has_live_distrusted(const TopicPartition& tp) const {
   });
 }
 
-// A broker also confirms the removal of a log that a failed disk hides. It then creates no new one.
 void RemovedReplicas::on_role_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error) {
+  if (removals_.empty()) return;
+  const PartitionPicture& partition = *picture_.partition(tp);
+  // STALE_CONTROLLER_EPOCH is the response to a repeated role.
+  if (partition.state && partition.state->leader == broker &&
+      (error == ErrorCode::NONE || error == ErrorCode::STALE_CONTROLLER_EPOCH))
+    for (const BrokerId id : partition.assignment.replicas)
+      if (Removal* other = find_distrusted(id, tp)) other->confirmed_leader = broker;
+
+  // A broker also confirms the removal of a log that a failed disk hides, but creates no new one.
   Removal* removal = find_distrusted(broker, tp);
   if (removal == nullptr || removal->step != Step::recreating) return;
   if (error == ErrorCode::NONE) return forget(broker, tp);
@@ -126,7 +134,18 @@ void RemovedReplicas::on_stop_replica_answered(BrokerId broker, const TopicParti
   if (found->second.replica.distrust == znodes::Distrust::none) release(broker, tp);
 }
 
+// These logs would otherwise be kept for good once the topic's znode is gone.
+void RemovedReplicas::end_distrust_of_deleted_topics() {
+  if (picture_.deleting().empty()) return;
+  for (auto& [broker, removals] : removals_)
+    for (auto& [tp, removal] : removals)
+      if (picture_.is_deleting(tp.topic) && !is_assigned(broker, tp) &&
+          find_distrusted(broker, tp) != nullptr)
+        remove_later(broker, tp);
+}
+
 void RemovedReplicas::advance() {
+  end_distrust_of_deleted_topics();
   std::vector<std::pair<BrokerId, TopicPartition>> obsolete;
   for (auto& [broker, removals] : removals_) {
     if (!picture_.is_eligible(broker)) continue;
@@ -196,6 +215,9 @@ bool RemovedReplicas::may_have_last_copy(BrokerId broker, const TopicPartition& 
                            (removal.may_be_replaced && !picture_.broker(broker)->has_eligibility);
   if (!is_doubtful || !is_assigned(broker, tp) || picture_.is_deleting(tp.topic)) return false;
   const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
+  if (removal.replica.distrust != znodes::Distrust::none && !has_older_log(picture_, broker, tp) &&
+      state && state->leader != removal.confirmed_leader)
+    return true;
   return picture_.is_unreadable(tp) || (state && !picture_.is_present(state->leader, tp));
 }
 

@@ -63,12 +63,15 @@ class RemovedReplicas {
     // The broker had a replica of a newer topic when this controller was elected. A controller that
     // ignores the records may have let it replace the log.
     bool may_be_replaced = false;
+    // A distrusted log stays until the leader has accepted its role, because it may have failed.
+    BrokerId confirmed_leader{};
   };
 
   // Returns nullptr if the broker still has to delete the log of an earlier topic of this name.
   Removal* add(BrokerId broker, const TopicPartition& tp, LeaderEpoch leader_epoch,
                znodes::Distrust distrust = znodes::Distrust::none);
   Removal* find_distrusted(BrokerId broker, const TopicPartition& tp);
+  void end_distrust_of_deleted_topics();
   void release(BrokerId broker, const TopicPartition& tp);
   void forget(BrokerId broker, const TopicPartition& tp);
   bool is_assigned(BrokerId broker, const TopicPartition& tp) const;

@@ -199,6 +199,13 @@ TEST_F(RecordComparerTest, TimestampsDecideAboveTheHighWatermarkOfKafka) {
   }
 }
 
+TEST_F(RecordComparerTest, BackdatedRecordsAboveTheHighWatermarkCannotBeCompared) {
+  quokka_.append(0, 10, "lost", -40);
+  kafka_.append(0, 10, "new", -30);
+  kafka_.log.high_watermark = Offset(50);
+  EXPECT_EQ(compare(), "unknown");
+}
+
 TEST_F(RecordComparerTest, AnEarlierReleaseReportsNoEpochs) {
   kafka_.log = {{}, LeaderEpoch(0), Offset(50), Offset(50)};
   quokka_.append(2, 50, "lost");

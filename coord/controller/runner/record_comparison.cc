@@ -91,7 +91,7 @@ RecordComparison::Finding RecordComparison::compare_logs(Pair pair) {
       result.is_equal = true;
   }
   if (const Offset hidden = std::max(fetchable, latest.first); hidden < latest.end)
-    result.is_equal = compare_timestamps(pair, hidden, latest.end).value_or(result.is_equal);
+    result.is_equal = has_equal_timestamp(pair, hidden, latest.end);
   return result;
 }
 
@@ -117,8 +117,8 @@ RecordComparison::Finding RecordComparison::compare_first_common(Pair pair, Offs
 }
 
 // The high watermark lags on a follower and after a crash, but ListOffsets searches beyond it. The
-// same search must find the same record in both logs. Returns nullopt if none is in the range.
-std::optional<bool> RecordComparison::compare_timestamps(Pair pair, Offset first, Offset end) {
+// same search must find the same record of the range in both logs.
+bool RecordComparison::has_equal_timestamp(Pair pair, Offset first, Offset end) {
   const auto fetchable = [&](BrokerId id) {
     return std::min(end, fetchable_end(query_.logs.at(id)));
   };
@@ -134,9 +134,10 @@ std::optional<bool> RecordComparison::compare_timestamps(Pair pair, Offset first
     if (a == nullptr || b == nullptr) return false;
     std::map<Offset, Record> found = a->records;
     found.insert(b->records.begin(), b->records.end());
-    if (found.empty() || found.begin()->first >= end) return std::nullopt;
+    if (found.empty() || found.begin()->first >= end) break;
     if (found.begin()->first >= first) return a->records == b->records;
-    timestamp_ms = std::min(found.begin()->second.timestamp_ms, INT64_MAX - 1) + 1;
+    timestamp_ms =
+        std::min(found.begin()->second.timestamp_ms, INT64_MAX / 2) + (int64_t{1} << step);
   }
   return false;
 }

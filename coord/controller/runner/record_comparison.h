@@ -55,7 +55,7 @@ class RecordComparison {
   // These methods set `missing_` if they lack a sample. Their result is then meaningless.
   Finding compare_logs(Pair pair);
   Finding compare_first_common(Pair pair, Offset first, Offset end);
-  std::optional<bool> compare_timestamps(Pair pair, Offset first, Offset end);
+  bool has_equal_timestamp(Pair pair, Offset first, Offset end);
   const Sample* sample(const Read& read);
 
   RecordQuery query_;
