@@ -169,6 +169,7 @@ void ControllerCore::start_brokers(const std::vector<LiveBroker>& started) {
   for (const LiveBroker& broker : started) {
     picture_.put_broker(broker);
     ids.insert(broker.view.id);
+    removed_replicas_.on_broker_started(broker.view.id);
     outbox_.everything_to(broker.view.id);
     announce_to_.insert(broker.view.id);
   }

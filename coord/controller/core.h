@@ -158,7 +158,7 @@ class ControllerCore {
   // effects.ask_unclean must be resolved first.
   std::optional<LeaderAndIsr> decide(const TopicPartition& tp, const PartitionPicture& partition,
                                      Effects& effects) const;
-  // True if a distrusted replica is live, and all other live logs are empty or were recreated.
+  // True if a distrusted replica is live, and all other live logs may have been lost.
   bool are_all_records_distrusted(const TopicPartition& tp) const;
   bool has_restarted(BrokerId id) const;
   // Returns true if propose() would replace the leader of `state` or shrink its ISR.

@@ -150,6 +150,9 @@ bool ControllerCore::are_all_records_distrusted(const TopicPartition& tp) const 
   const auto has_lost_its_log = [&](BrokerId id) {
     if (inquiry == nullptr || !inquiry->logs.contains(id)) return false;
     const ReplicaLog& log = inquiry->logs.at(id);
+    const LeaderAndIsr& state = *partition->state;
+    const bool is_holder = contains(state.isr, id) || contains(state.eligibility.eligible, id);
+    if (is_holder && log.integrity == LogIntegrity::intact) return false;
     return log.end.value == 0 || log.integrity == LogIntegrity::recreated;
   };
   return removed_replicas_.has_live_distrusted(tp) &&

@@ -31,7 +31,7 @@ class RecordMismatchesTest : public ::testing::Test, public CoreHarness {
     let_leader_respond();
   }
   void let_leader_respond() {
-    if (registered.contains(state().leader))
+    if (states.contains(tp_) && registered.contains(state().leader))
       handle(LeaderAndIsrAnswered{
           state().leader, registered.at(state().leader), {{tp_, ErrorCode::NONE}}});
   }
@@ -57,6 +57,10 @@ class RecordMismatchesTest : public ::testing::Test, public CoreHarness {
     handle(BrokersChanged{live_brokers()});
   }
   void start(BrokerId id) {
+    register_broker(id);
+    let_leader_respond();
+  }
+  void register_broker(BrokerId id) {
     sent.clear();
     registered[id] = BrokerEpoch(++zxid_);
     handle(BrokersChanged{live_brokers()});
@@ -146,7 +150,6 @@ TEST_F(RecordMismatchesTest, AScannedLogStaysDistrustedThroughReassignmentsAndAn
     handle(ReassignmentZnodeChanged{{{tp_, replicas}}});
     ASSERT_EQ(topics["t"].partitions[tp_.partition].replicas, replicas);
   }
-  let_leader_respond();
   with_eligibility.insert(kKafka);
   start(kKafka);
   EXPECT_EQ(requests_to(kKafka), "remove;");
@@ -202,6 +205,26 @@ TEST_F(RecordMismatchesTest, AnAdmittedReplicaIsComparedIfNoOtherCanTakeOver) {
   start(kOne);
   EXPECT_EQ(state().isr.size(), 3u);
   EXPECT_TRUE(removals.empty());
+}
+
+TEST_F(RecordMismatchesTest, AReturningReplicaWaitsForAFreshResponseOfItsLeader) {
+  stop(kKafka);
+  restore();
+  elect_uncleanly();
+  register_broker(kKafka);
+  EXPECT_EQ(requests_to(kKafka), "");
+  EXPECT_EQ(requests_to(kOne), "role;");
+}
+
+TEST_F(RecordMismatchesTest, APartitionThatNeverHadRecordsIsElectedCleanlyAfterAnOutage) {
+  for (const BrokerId id : {kOne, kTwo})
+    logs[{id, tp_}] = {.end = Offset(0), .integrity = LogIntegrity::intact, .start = Offset(0)};
+  stop(kKafka);
+  restore();
+  elect_uncleanly();
+  for (const BrokerId id : {kTwo, kOne}) stop(id);
+  for (const BrokerId id : {kKafka, kOne, kTwo}) start(id);
+  EXPECT_EQ(state().leader, kOne);
 }
 
 TEST_F(RecordMismatchesTest, AWipedSoleKafkaLeaderDoesNotDisplaceADistrustedLog) {

@@ -104,6 +104,16 @@ RemovedReplicas::Removal* RemovedReplicas::add(BrokerId broker, const TopicParti
   return &removal;
 }
 
+// A leader may have failed since its last response, so it is asked again.
+void RemovedReplicas::on_broker_started(BrokerId broker) {
+  const auto removals = removals_.find(broker);
+  if (removals == removals_.end()) return;
+  for (auto& [tp, removal] : removals->second) {
+    const BrokerId leader = std::exchange(removal.confirmed_leader, kNoLeader);
+    if (leader != kNoLeader && is_assigned(broker, tp)) outbox_.tell_replicas(tp);
+  }
+}
+
 void RemovedReplicas::on_brokers_failed(const std::set<BrokerId>& brokers) {
   for (auto& [broker, removals] : removals_) {
     if (!brokers.contains(broker)) continue;

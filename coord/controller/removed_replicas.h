@@ -40,6 +40,7 @@ class RemovedReplicas {
 
   void on_role_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
   void on_log_dirs_changed(const std::set<BrokerId>& brokers);
+  void on_broker_started(BrokerId broker);
   void on_brokers_failed(const std::set<BrokerId>& brokers);
   void on_stop_replica_answered(BrokerId broker, const TopicPartition& tp, ErrorCode error);
   // Queues StopReplica requests for the brokers that have returned, and drops obsolete removals.

@@ -1,6 +1,7 @@
 // Kafka becomes the controller while a restore of ZooKeeper is in progress.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <string>

@@ -200,8 +200,8 @@ TEST_F(RecordComparerTest, TimestampsDecideAboveTheHighWatermarkOfKafka) {
 }
 
 TEST_F(RecordComparerTest, BackdatedRecordsAboveTheHighWatermarkCannotBeCompared) {
-  quokka_.append(0, 10, "lost", -40);
-  kafka_.append(0, 10, "new", -30);
+  quokka_.append(0, 10, "lost", -10);
+  kafka_.append(0, 10, "new", -11);
   kafka_.log.high_watermark = Offset(50);
   EXPECT_EQ(compare(), "unknown");
 }
