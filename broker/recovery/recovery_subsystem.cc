@@ -6,6 +6,7 @@
 #include "broker/recovery/stored_logs.h"
 #include "broker/replica/replica_control.h"
 #include "broker/replica/replica_table.h"
+#include "coord/configs/config_store.h"
 #include "coord/recovery/generation.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/controller.h"
@@ -104,6 +105,7 @@ void RecoverySubsystem::watch_control_requests() {
 void RecoverySubsystem::tick() {
   if (session_ == nullptr) return;
   pause_.tick(generation_.number);
+  reload_configs();
   if (hold_.has_unconfirmed_report() && !hold_.awaits_confirmation() && session_->is_connected())
     hold_deletions(*session_, hold_.reported_generation(), [](const Status& status) {
       if (!status)
@@ -196,7 +198,7 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
   if (generation_.awaits(self)) was_overlooked = generation_.ahead.contains(self);
   was_overlooked = was_overlooked && started_ && generation_.number > stamp_.generation;
   const bool is_ahead = !has_recovered && (was_overlooked || is_stamp_lost);
-  const bool is_held = is_ahead || !generation_.is_confirmed;
+  const bool is_held = must_hold(is_ahead);
   if (is_held && !hold_.awaits_confirmation())
     log_error(
         "ZooKeeper was restored from a backup, or has lost data. Nothing is deleted until you "
@@ -214,6 +216,43 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
   stamp_znode_ = now[0];
   watch_producer_ids();
   raise_stamp();
+}
+
+// The confirmation can overtake the notifications of the configs that the operator has corrected
+// before it. A broker that is just starting reads them later in any case.
+bool RecoverySubsystem::must_hold(bool is_ahead) {
+  if (is_ahead || !generation_.is_confirmed) {
+    reloading_.restart();
+    reload_ = Reload::none;
+    return true;
+  }
+  if (!hold_.awaits_confirmation() || started_ || reload_ == Reload::done) return false;
+  if (reload_ == Reload::none) reload_ = Reload::due;
+  reload_configs();
+  return true;
+}
+
+void RecoverySubsystem::reload_configs() {
+  if (reload_ != Reload::due || !waiter_) return;
+  reload_ = Reload::running;
+  const auto on_loaded = [this](const Status& status) {
+    if (!status) {
+      reload_ = Reload::due;
+      return log_error_every(Duration::seconds(30),
+                             "Deletions do not resume until the configs can be read: {}",
+                             status.error().message);
+    }
+    Task release = reloading_.bind([this] {
+      reload_ = Reload::done;
+      compare_soon();
+    });
+    // The logs get their new configs in this queue.
+    context_.services().get<ControlRequests>().run(
+        [&loop = context_.loop(), release = std::move(release)]() mutable {
+          loop.post(std::move(release));
+        });
+  };
+  context_.services().get<ConfigStore>().load_all(reloading_.bind(on_loaded));
 }
 
 void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
@@ -314,6 +353,7 @@ void RecoverySubsystem::stop(Task done) {
   StepDone close = [this, done = std::move(done)](const Status&) mutable {
     scope_.close();
     round_.close();
+    reloading_.close();
     guard_.stop();
     pause_.stop();
     recovery_.reset();

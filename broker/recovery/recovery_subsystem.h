@@ -45,6 +45,8 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   void begin_round();
   void compare(const StoredZnodes& now, const TermStamp& term, bool has_recovered);
   void read(const TermStamp& term, bool has_recovered);
+  bool must_hold(bool is_ahead);
+  void reload_configs();
   void recover(bool is_ahead, int64_t common_zxid);
   void raise_stamp();
   void end_round(const Status& status);
@@ -70,6 +72,10 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   std::unique_ptr<MetadataRecovery> recovery_;
   Scope scope_{context_.loop()};
   Scope round_{context_.loop()};
+  // The configs are read again between the confirmation and the release of the hold.
+  enum class Reload { none, due, running, done };
+  Reload reload_ = Reload::none;
+  Scope reloading_;
 };
 
 }  // namespace quokka

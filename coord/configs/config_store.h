@@ -61,6 +61,7 @@ class ConfigStore final : public ZookeeperListener {
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
+  void load_all(Function<void(Status)> done);
 
  private:
   struct Loading;
@@ -69,7 +70,6 @@ class ConfigStore final : public ZookeeperListener {
   void load_entity(std::shared_ptr<Loading> loading, const znodes::ConfigEntity& entity);
   void finish_one(const std::shared_ptr<Loading>& loading);
   void load_next(size_t type, Function<void(Status)> done);
-  void load_all(Function<void(Status)> done);
   void reload();
   void follow(ChangeNotifications& notifications);
   void await_group_changes();

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "integration-tests/clients/cluster_znodes.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
 
@@ -30,21 +31,22 @@ class UnconfirmedRestoreTest : public ::testing::Test {
     producer.flush_all_delivered();
   }
   size_t count(const std::string& topic) { return records_of(cluster_.bootstrap(), topic).size(); }
-  void restart_with_copy(const std::string& from, const std::string& to) {
+  void restart_with_copy(const std::string& from, const std::string& to,
+                         const BrokerKeys& keys = {}) {
     cluster_.stop_broker(1);
     cluster_.zookeeper(1).kill();
     std::filesystem::remove_all(to);
     std::filesystem::copy(from, to);
     cluster_.start_zookeeper(1);
     cluster_.wait_for_zookeeper(1);
-    cluster_.start_all_brokers();
+    cluster_.start_broker(1, keys);
+    cluster_.wait_until_ready(1);
   }
 
-  LocalCluster cluster_{{.brokers = 1,
-                         .keys = {{"log.initial.task.delay.ms", "0"},
-                                  {"log.retention.check.interval.ms", "50"},
-                                  {"offsets.topic.num.partitions", "1"}},
-                         .has_own_zookeeper = true}};
+  LocalCluster cluster_{
+      {.brokers = 1,
+       .keys = {{"log.initial.task.delay.ms", "600000"}, {"offsets.topic.num.partitions", "1"}},
+       .has_own_zookeeper = true}};
   const std::string data_ = cluster_.directory() + "/zookeeper-1/data/version-2",
                     backup_ = cluster_.directory() + "/backup";
   int tools_ = 0;
@@ -64,13 +66,18 @@ TEST_F(UnconfirmedRestoreTest, NothingIsLostAndOnlyTheConfirmationDeletes) {
   }
   tool({"kafka-consumer-groups", "--reset-offsets", "--group", "billing", "--topic", "newer",
         "--to-latest", "--execute"});
-  restart_with_copy(backup_, data_);
+  // Retention runs only from here on, because a broker applies a config shortly after its response.
+  restart_with_copy(
+      backup_, data_,
+      {{"log.initial.task.delay.ms", "0"}, {"log.retention.check.interval.ms", "50"}});
 
   EXPECT_EQ(cluster_.metric(1, metric), 1);
   produce("ledger");
   EXPECT_THAT(tool({"confirm-restore"}), ::testing::HasSubstr("scratch"));
   EXPECT_EQ(count("scratch"), 1u);
-  keep_forever("ledger");
+  // The confirmation overtakes the notification of this change.
+  ClusterZnodes(cluster_.zookeeper_connect())
+      .write("/config/topics/ledger", R"({"version":1,"config":{"retention.ms":"-1"}})");
   tool({"confirm-restore", "--execute"});
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
     return tool({"kafka-get-offsets", "--topic", "scratch", "--time", "earliest"}) ==
