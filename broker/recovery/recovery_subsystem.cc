@@ -6,7 +6,6 @@
 #include "broker/recovery/stored_logs.h"
 #include "broker/replica/replica_control.h"
 #include "broker/replica/replica_table.h"
-#include "coord/configs/config_store.h"
 #include "coord/recovery/generation.h"
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/controller.h"
@@ -105,7 +104,7 @@ void RecoverySubsystem::watch_control_requests() {
 void RecoverySubsystem::tick() {
   if (session_ == nullptr) return;
   pause_.tick(generation_.number);
-  reload_configs();
+  if (waiter_) reload_.advance();
   if (hold_.has_unconfirmed_report() && !hold_.awaits_confirmation() && session_->is_connected())
     hold_deletions(*session_, hold_.reported_generation(), [](const Status& status) {
       if (!status)
@@ -218,41 +217,16 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
   raise_stamp();
 }
 
-// The confirmation can overtake the notifications of the configs that the operator has corrected
-// before it. A broker that is just starting reads them later in any case.
+// A broker that is just starting needs no reload, because it has yet to read the configs.
 bool RecoverySubsystem::must_hold(bool is_ahead) {
   if (is_ahead || !generation_.is_confirmed) {
-    reloading_.restart();
-    reload_ = Reload::none;
+    reload_.reset();
     return true;
   }
-  if (!hold_.awaits_confirmation() || started_ || reload_ == Reload::done) return false;
-  if (reload_ == Reload::none) reload_ = Reload::due;
-  reload_configs();
+  if (!hold_.awaits_confirmation() || started_ || reload_.is_done()) return false;
+  reload_.request();
+  if (waiter_) reload_.advance();
   return true;
-}
-
-void RecoverySubsystem::reload_configs() {
-  if (reload_ != Reload::due || !waiter_) return;
-  reload_ = Reload::running;
-  const auto on_loaded = [this](const Status& status) {
-    if (!status) {
-      reload_ = Reload::due;
-      return log_error_every(Duration::seconds(30),
-                             "Deletions do not resume until the configs can be read: {}",
-                             status.error().message);
-    }
-    Task release = reloading_.bind([this] {
-      reload_ = Reload::done;
-      compare_soon();
-    });
-    // The logs get their new configs in this queue.
-    context_.services().get<ControlRequests>().run(
-        [&loop = context_.loop(), release = std::move(release)]() mutable {
-          loop.post(std::move(release));
-        });
-  };
-  context_.services().get<ConfigStore>().load_all(reloading_.bind(on_loaded));
 }
 
 void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
@@ -353,7 +327,7 @@ void RecoverySubsystem::stop(Task done) {
   StepDone close = [this, done = std::move(done)](const Status&) mutable {
     scope_.close();
     round_.close();
-    reloading_.close();
+    reload_.reset();
     guard_.stop();
     pause_.stop();
     recovery_.reset();

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "broker/recovery/config_reload.h"
 #include "broker/recovery/retention_pause.h"
 #include "broker/recovery/stamp_guard.h"
 #include "broker/subsystem/node_context.h"
@@ -46,7 +47,6 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   void compare(const StoredZnodes& now, const TermStamp& term, bool has_recovered);
   void read(const TermStamp& term, bool has_recovered);
   bool must_hold(bool is_ahead);
-  void reload_configs();
   void recover(bool is_ahead, int64_t common_zxid);
   void raise_stamp();
   void end_round(const Status& status);
@@ -59,6 +59,7 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   MetadataStamp stamp_;
   StampGuard guard_{context_, stamp_, [this] { compare_soon(); }};
   RetentionPause pause_{context_};
+  ConfigReload reload_{context_, [this] { compare_soon(); }};
   StoredZnode stamp_znode_;
   znodes::Generation generation_;
   Status last_round_;
@@ -72,10 +73,6 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   std::unique_ptr<MetadataRecovery> recovery_;
   Scope scope_{context_.loop()};
   Scope round_{context_.loop()};
-  // The configs are read again between the confirmation and the release of the hold.
-  enum class Reload { none, due, running, done };
-  Reload reload_ = Reload::none;
-  Scope reloading_;
 };
 
 }  // namespace quokka
