@@ -86,7 +86,8 @@ Effects ControllerCore::on(const ControllerElected& event) {
   deletions_.set_retired(event.retired);
   request_deletions(event.deletions);
   removed_replicas_.load(event.removals);
-  // A foreign controller has admitted a distrusted replica, and no other member can take over.
+  // Kafka may have added a distrusted replica to the ISR. If no trusted member is live to lead in
+  // its place, the logs are compared again.
   for (const auto& [id, replicas] : event.removals)
     for (const auto& [tp, replica] : replicas)
       if (is_isr_stranded(picture_, id, tp)) inquiries_.begin(tp, true);

@@ -86,7 +86,8 @@ bool LogInquiries::can_compare(const TopicPartition& tp) const {
   const PartitionPicture& partition = *picture_.partition(tp);
   const Replicas online = picture_.online(tp, partition);
   if (online.size() != 1) return !online.empty();
-  // The only usable log may be empty, and must not displace a distrusted one then.
+  // The only online replica must report its log first. If that is empty, electing it would
+  // remove the distrusted log, which has the last copy of the records.
   for (const BrokerId id : partition.assignment.replicas)
     if (picture_.is_eligible(id) && has_unusable_log(picture_, id, tp) &&
         !has_older_log(picture_, id, tp))

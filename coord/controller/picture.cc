@@ -161,8 +161,8 @@ bool has_unusable_log(const Picture& picture, BrokerId id, const TopicPartition&
   if (partition == nullptr || !partition->state) return partition != nullptr;
   const LeaderAndIsr& state = *partition->state;
   if (state.eligibility.is_restored) return false;
-  // A foreign controller ignores the records. If it has left no trusted replica in the ISR, one
-  // log must stay, because it has the records that were committed since.
+  // A foreign controller can add distrusted replicas to the ISR. If all members are distrusted,
+  // one log must stay, because it has the records that were committed since.
   const auto is_trusted = [&](BrokerId each) {
     return picture.removed_logs.find(each, tp) == nullptr;
   };

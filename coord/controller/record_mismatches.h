@@ -22,7 +22,7 @@ struct RecordQuery {
   bool needs_proof = false;
 };
 
-// The pairs of replicas whose leader epochs cannot be trusted to show where their logs diverge.
+// The pairs of replicas whose records differ at the same offset, or could not be compared.
 class RecordMismatches {
  public:
   // The two logs differ at `offset`, or their records could not be compared if it is -1.

@@ -35,7 +35,7 @@ class RecordComparer {
   void update();
 
  private:
-  // Other control requests wait behind these reads.
+  // The limit is low because LeaderAndIsr requests share a queue with the comparisons' reads.
   static constexpr size_t kRunningMax = 8;
   // The elections of these partitions share their writes to ZooKeeper.
   static constexpr size_t kResultsMax = 500;
