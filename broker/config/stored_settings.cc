@@ -53,6 +53,8 @@ Properties cautious_settings() {
   for (const auto& [topic_key, value] : cautious_topic_settings())
     if (const char* key = find_topic_key(topic_key)->counterpart; *key != '\0')
       settings[key] = value;
+  // A topic that has inherited `compact` may have a retention of its own, which `delete` would activate.
+  settings["log.cleanup.policy"] = "";
   return settings;
 }
 
@@ -109,6 +111,10 @@ std::vector<StoredSetting> settings_in(const Level& level, const std::optional<P
     if (setting.reason.empty()) resolve_setting(setting, providers, merged);
     if (setting.reason.empty()) setting.reason = reason_to_ignore(level, name, setting.value);
     if (is_unusable_restriction(setting, password != unreadable.end())) merged.lost_security = loss_of(setting);
+    if (const auto safe = name.starts_with("log.") ? substitute_for_invalid(name.substr(4)) : std::nullopt; safe && !setting.reason.empty()) {
+      settings.push_back({&level, name, *safe});
+      setting.reason += ". Using '" + *safe + "' until it is corrected";
+    }
     if (setting.reason.empty())
       settings.push_back(std::move(setting));
     else

@@ -95,6 +95,18 @@ TEST(StoredSettings, H65AZnodeThatCannotBeParsedDeletesNothingAndWaitsForEveryRe
   EXPECT_NE(remark_on(settings, "cannot be parsed").find("/config/brokers/<default>"), std::string::npos);
 }
 
+TEST(StoredSettings, AnInvalidRetentionDoesNotFallBackToAShorterOne) {
+  const SettingsInForce settings = at_start({Properties{{"log.retention.ms", "90d"}}, Properties()});
+  EXPECT_EQ(TopicConfigs(settings.sources).settings_of("t")->retention_ms, -1);
+}
+
+TEST(StoredSettings, AnUnknownCleanupPolicyNeitherDeletesNorCompacts) {
+  for (const auto& stored : {std::optional<Properties>(), std::optional(Properties{{"log.cleanup.policy", "compcat"}})}) {
+    const LogConfigPtr topic = TopicConfigs(at_start({stored, Properties()}).sources).settings_of("t");
+    EXPECT_FALSE(topic->cleanup_delete || topic->cleanup_compact);
+  }
+}
+
 TEST(StoredSettings, ListenersCount) {
   const SettingsInForce moved = at_start({Properties(), Properties{{"advertised.listeners", "PLAINTEXT://elsewhere:19092"}}});
   EXPECT_EQ(make_broker_config(moved.sources)->listeners.advertised[0].host, "elsewhere");

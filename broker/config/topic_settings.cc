@@ -125,7 +125,16 @@ Properties effective_topic_settings(const Properties& overrides, const ConfigSou
   for (const auto& [name, value] : overrides)
     if (const ConfigKey* key = find_topic_key(name); key && check_value(*key, value).ok() && (guard_on("H65") || !settings.contains(name)))
       settings[name] = canonical_value(*key, value);
+  for (const auto& [name, value] : overrides)
+    if (const ConfigKey* key = find_topic_key(name); key && !check_value(*key, value))
+      if (const auto safe = substitute_for_invalid(name)) settings[name] = *safe;
   return settings;
+}
+
+std::optional<std::string> substitute_for_invalid(std::string_view name) {
+  if (name == "retention.ms" || name == "retention.bytes") return "-1";
+  if (name == "cleanup.policy") return "";  // The log is neither compacted nor subject to retention.
+  return std::nullopt;
 }
 
 Properties cautious_topic_settings() {
@@ -147,6 +156,7 @@ LogConfig topic_log_config(const Properties& overrides, const ConfigSources& bro
       const ConfigKey* key = find_topic_key(name);
       const Status valid = key ? check_value(*key, value) : Status(invalid_config("there is no such setting"));
       if (!valid) ignored->push_back(name + ": " + valid.error().message);
+      if (const auto safe = substitute_for_invalid(name); safe && !valid) ignored->back() += ". Using '" + *safe + "' until it is corrected";
     }
   }
   Properties settings = effective_topic_settings(overrides, broker);

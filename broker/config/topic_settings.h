@@ -1,6 +1,7 @@
 // Topic-level settings: checking overrides, and computing what is in force from overrides, broker settings and defaults.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,5 +34,7 @@ LogConfig topic_log_config(const Properties& overrides, const ConfigSources& bro
 
 // For settings that cannot be read, while weaker ones might count without them: nothing is deleted, and acks=all needs every replica.
 Properties cautious_topic_settings();
+// Returns the value that applies while the stored value of this topic key is invalid, if the default could delete records that it was meant to keep.
+std::optional<std::string> substitute_for_invalid(std::string_view name);
 
 }  // namespace quokka

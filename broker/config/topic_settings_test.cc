@@ -149,10 +149,12 @@ TEST(TopicSettingsTest, OverridesAreChecked) {
 TEST(TopicSettingsTest, WhatAnotherBrokerWroteWronglyIsLeftOut) {
   std::vector<std::string> ignored;
   LogConfig config = topic_log_config({{"retention.ms", "soon"}, {"new.key", "1"}, {"segment.bytes", "100"}}, broker_with(), &ignored);
-  EXPECT_EQ(config.retention_ms, 604'800'000);
+  EXPECT_EQ(config.retention_ms, -1);
+  EXPECT_FALSE(topic_log_config({{"cleanup.policy", "compcat"}}, broker_with()).cleanup_delete);
   EXPECT_EQ(config.segment_bytes, 100);
   EXPECT_EQ(ignored, (std::vector<std::string>{"new.key: there is no such setting",
-                                               "retention.ms: Invalid value soon for configuration retention.ms: Not a number of type LONG"}));
+                                               "retention.ms: Invalid value soon for configuration retention.ms: Not a number of type LONG. "
+                                               "Using '-1' until it is corrected"}));
 }
 
 const ConfigEntry* find(const std::vector<ConfigEntry>& entries, std::string_view name) {

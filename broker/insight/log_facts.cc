@@ -21,6 +21,7 @@ std::optional<RetentionFacts> retention_facts(const PartitionLogPtr& log, Durati
       return std::nullopt;
     facts = {log->partition,         config.cleanup_delete, config.retention_ms,
              config.retention_bytes, check_interval,        stored.local().size_bytes()};
+    facts.has_empty_policy = !config.cleanup_delete && !config.cleanup_compact;
     segments = stored.local().segments();
     facts.is_active = !segments->front()->sealed();
     const Offset end = facts.is_active ? stored.log_end() : segments->front()->seal()->next_offset;

@@ -44,7 +44,10 @@ std::optional<Problem> explain(const RetentionFacts& facts, WallTime now, bool i
   }
   if (!is_asked) return std::nullopt;
   const WallTime expires = later(facts.newest_record, std::max<int64_t>(facts.retention_ms, 0));
-  if (!facts.deletes) {
+  if (facts.has_empty_policy) {
+    problem.cause = "Retention deletes nothing, because cleanup.policy is empty or invalid.";
+    problem.advice = "Correct cleanup.policy of the topic, or the brokers' log.cleanup.policy.";
+  } else if (!facts.deletes) {
     problem.cause = "Retention deletes nothing, because cleanup.policy is compact.";
     problem.advice = "To delete old records too, set cleanup.policy=compact,delete.";
   } else if (facts.retention_ms < 0 && facts.retention_bytes < 0) {

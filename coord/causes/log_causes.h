@@ -18,10 +18,12 @@ struct RetentionFacts {
   int64_t retention_bytes = -1;  // -1: unlimited
   Duration check_interval;       // log.retention.check.interval.ms
   int64_t log_bytes = 0;
-  // The remaining fields describe the oldest segment.
+  // These fields describe the oldest segment.
   bool is_active = false;     // it is the active segment, and so the only one
   bool is_replicated = true;  // all of it is below the high watermark
   WallTime newest_record{};   // largest timestamp
+
+  bool has_empty_policy = false;  // The log is not compacted either.
 };
 // Returns nullopt unless future timestamps delay the deletion of records, or `is_asked` is set.
 std::optional<Problem> explain(const RetentionFacts& facts, WallTime now, bool is_asked);
