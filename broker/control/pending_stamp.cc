@@ -19,7 +19,10 @@ void PendingStamp::store(RestoreGuard& guard, const TermStamp& stamp, BrokerId s
     change.role.is_stamp_pending = {kept, &is_pending_};
     if (change.role.leader == self) waiting_leaders_.push_back(change.partition);
   }
-  coordination_.post([kept, &guard, stamp] { guard.store(stamp, [kept] { kept->on_stored(); }); });
+  coordination_.post([kept, &guard, stamp] {
+    const auto done = [kept] { kept->on_stored(); };
+    stamp.term == 0 ? guard.store_foreign_roles(done) : guard.store(stamp, done);
+  });
 }
 
 void PendingStamp::then(Task respond) {

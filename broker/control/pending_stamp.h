@@ -1,5 +1,5 @@
 // Holds back the commits of new leaders until the TermStamp of their LeaderAndIsr request is on
-// disk.
+// disk. If the request has no stamp, they wait for RestoreGuard::store_foreign_roles().
 #pragma once
 
 #include <atomic>

@@ -49,6 +49,7 @@ const TITLES = {
   'queue-redelivers': 'A queue keeps redelivering',
   'queue-state-unavailable': 'The state of a queue is unavailable',
   'restore-awaits-brokers': 'A restore of ZooKeeper waits for brokers',
+  'restore-config-unreadable': 'A config cannot be read after a restore of ZooKeeper',
   'restore-unconfirmed': 'A restore of ZooKeeper needs confirmation',
   'restore-plan-pending': 'The effects of confirming the restore are not known yet',
   'retention-paused': 'Retention waits for an absent broker',

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/control/deletion_configs.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/security/audited_changes.h"
@@ -119,7 +120,7 @@ void run_link_command(CallPtr call, const AlterPartitionReassignmentsRequest& re
 }
 
 void run_confirmation(CallPtr call, const AlterPartitionReassignmentsRequest& request,
-                      Loop& coordination, ZookeeperSession& session) {
+                      Loop& coordination, ZookeeperSession& session, ConfigStore& configs) {
   if (!request.topics.empty())
     return answer(std::move(call), invalid_request("A confirmation must not name partitions."), {});
   const int32_t generation = request.confirmed_generation;
@@ -133,15 +134,19 @@ void run_confirmation(CallPtr call, const AlterPartitionReassignmentsRequest& re
     response.is_restore_confirmed = true;
     reply(std::move(call), response);
   };
-  coordination.post([&session, generation, respond = std::move(respond)]() mutable {
-    confirm_restore(session, generation, std::move(respond));
+  coordination.post([&session, &configs, generation, respond = std::move(respond)]() mutable {
+    configs.load_all([&session, &configs, generation, respond = std::move(respond)](Status status) mutable {
+      if (status) status = check_deletion_configs(configs);
+      if (!status) return respond(std::move(status));
+      confirm_restore(session, generation, std::move(respond));
+    });
   });
 }
 
 void handle(CallPtr call, Decoded<AlterPartitionReassignmentsRequest> decoded, ViewHolder& view, ControllerRunner& controller,
-            Balancer& balancer, ClusterLinks& links, Loop& coordination, ZookeeperSession& session) {
+            Balancer& balancer, ClusterLinks& links, Loop& coordination, ZookeeperSession& session, ConfigStore& configs) {
   if (decoded.request.confirmed_generation >= 0)
-    return run_confirmation(std::move(call), decoded.request, coordination, session);
+    return run_confirmation(std::move(call), decoded.request, coordination, session, configs);
   if (!decoded.request.link_command.empty()) return run_link_command(std::move(call), decoded.request, links);
   if (!decoded.request.balance_command.empty()) return run_balancer(std::move(call), decoded.request, balancer);
   using Asked = AlterPartitionReassignmentsRequest::ReassignableTopic;

@@ -231,7 +231,7 @@ void respond(const Parts& parts, CallPtr call, const std::vector<ReplicaTable::R
 
 void run(const Parts& parts, CallPtr call, const LeaderAndIsrRequest& request, ErrorCode fence, Task done) {
   std::vector<ReplicaTable::RoleChange> changes = changes_of(request);
-  const auto stamp = fence == ErrorCode::NONE && request.term != 0 ? std::make_shared<PendingStamp>(parts.coordination, parts.pool, parts.replicas) : nullptr;
+  const auto stamp = fence == ErrorCode::NONE ? std::make_shared<PendingStamp>(parts.coordination, parts.pool, parts.replicas) : nullptr;
   if (stamp) stamp->store(parts.control.guard(), {request.term, request.term_count}, parts.identity.id, changes);
   std::vector<ErrorCode> errors = fence == ErrorCode::NONE ? leader_and_isr::apply(parts, changes) : std::vector<ErrorCode>(changes.size(), fence);
   Task finish = [parts, call = std::move(call), changes = std::move(changes), fence, errors = std::move(errors), done = std::move(done)]() mutable {

@@ -66,6 +66,10 @@ void Insight::explain(Question question, ExplainScope scope, Function<void(Probl
         done(the_worst_of(std::move(found)));
       });
     if (!question.is_about_everything()) return explain_all(question, std::move(done));
+    // An operator allows deletions on the strength of such a report, so it must be current.
+    problems_.forget_if([](const Problems& known) {
+      return std::ranges::count(known, "restore-unconfirmed", &Problem::kind) > 0;
+    });
     problems_.ask([done = std::move(done)](const Lookup<Problems>::FoundPtr& found) mutable {
       done(found->value);
     });

@@ -161,6 +161,7 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
       missing.records_behind = std::max<int64_t>(state.log_end - each.log_end, 0);
     missing.has_full_disk =
         seen != nullptr && level_of(seen->full_replicas, each.id) != SpaceLevel::ample;
+    missing.is_distrusted = seen != nullptr && std::ranges::count(seen->distrusted, each.id) > 0;
     missing.suspect = accused.suspect_of(each.id, partition.name());
     facts.missing.push_back(missing);
     left.push_back(each.since);

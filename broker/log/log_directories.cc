@@ -28,8 +28,8 @@ MetadataStamp combined_stamp(Disk& disk, std::deque<LogDirectory>& directories) 
     if (directory.offline() || stamp.count <= 0) continue;
     if (has_foreign_shutdown(disk, directory.path())) stamp.peers.clear();
     generation = std::min(generation, stamp.generation);
-    if (std::tuple(stamp.count, stamp.peers.empty(), stamp.term) >
-        std::tuple(newest.count, newest.peers.empty(), newest.term))
+    if (std::tuple(stamp.count, stamp.peers.empty(), stamp.term, stamp.foreign_count) >
+        std::tuple(newest.count, newest.peers.empty(), newest.term, newest.foreign_count))
       newest = std::move(stamp);
   }
   newest.generation = std::min(newest.generation, generation);
@@ -113,6 +113,8 @@ Result<LogDirectories::Identity> LogDirectories::open() {
   if (usable == 0)
     return Error{ErrorCode::KAFKA_STORAGE_ERROR, "none of log.dirs can be used" + reasons};
   identity.stamp = combined_stamp(disk_, directories_);
+  if (identity.stamp.peers.empty() && (identity.broker_id || identity.has_unowned_logs))
+    identity.stamp.foreign_count = MetadataStamp::kNextCount;
   return identity;
 }
 

@@ -49,6 +49,8 @@ bool decode_record_line(std::string_view line, ReplicaRecords& records) {
     header.stamp.owner = BrokerId(in.int32());
     header.stamp.term = {in.int64(), in.int64()};
     while (!in.rest.empty()) header.stamp.peers.emplace(in.int32());
+  } else if (kind == "foreign") {
+    header.stamp.foreign_count = in.int64();
   } else if (kind == "start") {
     header.start_count = in.int32();
   } else if (kind == "damaged") {
@@ -81,6 +83,7 @@ std::string encode_replica_records(const ReplicaRecords& records) {
                   header.start_count, stamp.count, stamp.generation, stamp.controller_epoch.value,
                   stamp.producer_id_max, stamp.owner.value, stamp.term.term, stamp.term.count);
   for (const BrokerId peer : stamp.peers) text += fmt::format(" {}", peer.value);
+  if (stamp.foreign_count > 0) text += fmt::format("\nforeign {}", stamp.foreign_count);
   text += header.was_damaged ? "\ndamaged\n" : "\n";
   for (const Uuid& id : header.promoted_mirrors) text += "promoted " + id.str() + "\n";
   for (const auto& [key, record] : records.replicas)

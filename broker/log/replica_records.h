@@ -1,10 +1,12 @@
 // The content of quokka-replicas: the facts about a log directory and its replicas that Kafka's
 // files have no place for. PURE.
 //
-//   file     := "version 1\n" start stamp ["damaged\n"] promoted* replica* "crc " crc32c "\n"
+//   file     := "version 1\n" start stamp [foreign] ["damaged\n"] promoted* replica*
+//               "crc " crc32c "\n"
 //   start    := "start " start_count "\n"
 //   stamp    := "stamp " count generation controller_epoch producer_id_max owner term term_count
 //               peer* "\n"
+//   foreign  := "foreign " foreign_count "\n"
 //   promoted := "promoted " mirror_id "\n"
 //   replica  := "replica " topic partition topic_id integrity purged_end closed_end "\n"
 //

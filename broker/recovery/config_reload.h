@@ -1,11 +1,36 @@
-// Applies all configs again between the confirmation of a restore and the end of the deletion hold.
+// Applies all configs again after a restore: for the plan of the confirmation, and before deletions
+// resume.
 #pragma once
 
 #include <utility>
+#include <vector>
 
 #include "broker/subsystem/node_context.h"
 
 namespace quokka {
+
+// Reloads the configs before a plan, because the confirmation also applies znodes that were edited
+// without a notification. Concurrent callers share one reload. RecoverySubsystem owns it, and calls
+// it on the coordination loop.
+class PlanReload {
+ public:
+  explicit PlanReload(NodeContext& context) : context_(context) {}
+
+  // `done` gets the result of check_deletion_configs(), or REQUEST_TIMED_OUT if the reload is slow.
+  // The result of a slow reload serves the calls of the next seconds. The broker must have started.
+  void run(StepDone done);
+
+ private:
+  void tell_waiters();
+
+  NodeContext& context_;
+  std::vector<StepDone> waiters_;
+  Status result_;
+  bool is_slow_ = false;  // The running reload has timed out.
+  MonoTime valid_until_;
+  Scope scope_{context_.loop()};
+  Scope::Timer timeout_{scope_};
+};
 
 // The confirmation can overtake the notifications of the configs that the operator has corrected
 // before it. RecoverySubsystem owns the reload, and calls it on the coordination loop.

@@ -75,7 +75,8 @@ void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone do
   stamp_ = on_disk;
   // The disk was cloned or reused, or another program has run on it since.
   if (stamp_.owner != context_.self() || stamp_.peers.empty())
-    stamp_ = {.count = on_disk.count, .owner = context_.self()};
+    stamp_ = {
+        .count = on_disk.count, .owner = context_.self(), .foreign_count = on_disk.foreign_count};
   session_ = &context_.services().get<ZookeeperSession>();
   auto check = scope_.bind([this, done = std::move(done)](const Status& status) mutable {
     if (!status) return done(status);
@@ -168,7 +169,9 @@ void RecoverySubsystem::begin_round() {
 void RecoverySubsystem::read(const TermStamp& term, bool has_recovered) {
   read_znodes(*session_,
               {znodes::stamp_path(context_.self()), std::string(znodes::kGeneration),
-               znodes::term_stamp_path(term)},
+               znodes::term_stamp_path(term), std::string(znodes::kStamps),
+               std::string(znodes::kControllerEpoch), std::string(znodes::kControllerRun),
+               std::string(znodes::kGeneration)},
               round_.bind([this, term, has_recovered](const Result<StoredZnodes>& now) {
                 now ? compare(*now, term, has_recovered) : end_round(now.error());
               }));
@@ -208,8 +211,19 @@ void RecoverySubsystem::compare(const StoredZnodes& now, const TermStamp& term,
   }
   hold_.set_confirmed_generation(generation_.number - (generation_.is_confirmed ? 0 : 1));
   hold_.set(is_held ? DeletionHold::State::unconfirmed : DeletionHold::State::released);
+  const bool is_mixed = has_foreign_history(now, count);
+  // This also applies after the confirmation, because absent replicas still await their verdict.
+  if (is_mixed && generation_.number > 0 && !generation_.is_mixed)
+    return mark_generation_mixed(*session_, generation_.number,
+                                 round_.bind([this, term, has_recovered](const Status& status) {
+                                   // INVALID_REQUEST means that a peer has begun another
+                                   // generation.
+                                   const bool goes_on =
+                                       status || status.code() == ErrorCode::INVALID_REQUEST;
+                                   goes_on ? read(term, has_recovered) : end_round(status);
+                                 }));
   if (is_ahead || generation_.awaits(self))
-    return recover(is_ahead, is_stamp_lost ? now[0].stat.mzxid : -1);
+    return recover(is_ahead, is_mixed, is_stamp_lost ? now[0].stat.mzxid : -1);
 
   stamp_.count = std::max(stamp_.count, std::min(count, INT64_MAX / 2));
   stamp_znode_ = now[0];
@@ -229,13 +243,25 @@ bool RecoverySubsystem::must_hold(bool is_ahead) {
   return true;
 }
 
-void RecoverySubsystem::recover(bool is_ahead, int64_t common_zxid) {
-  auto run = [this, is_ahead, common_zxid](Result<LocalLogs> logs) {
+// Returns true if Kafka or an earlier release has run since the stamp that ZooKeeper has of this
+// broker. After a restore, that stamp is from the backup.
+bool RecoverySubsystem::has_foreign_history(const StoredZnodes& now, int64_t stored_count) {
+  const StoredZnode &own = now[0], &all = now[3], &epoch = now[4], &run = now[5],
+                    &generation = now[6];
+  if (is_latest_controller_foreign(epoch, run, generation))
+    stamp_.foreign_count = MetadataStamp::kNextCount;
+  return stamp_.foreign_count > stored_count ||
+         (!stamp_.peers.empty() && all.stat.version > 0 && all.stat.mzxid >= own.stat.mzxid);
+}
+
+void RecoverySubsystem::recover(bool is_ahead, bool is_mixed, int64_t common_zxid) {
+  auto run = [this, is_ahead, is_mixed, common_zxid](Result<LocalLogs> logs) {
     if (!logs) return end_round(logs.error());
     logs->cluster_id = context_.services().get<const BrokerIdentity>().cluster_id;
     logs->broker = context_.self();
     MetadataRecovery::Settings settings{stamp_, is_ahead, common_zxid,
                                         context_.ports().random.next()};
+    settings.is_mixed = is_mixed;
     settings.report = [](const std::string& change) {
       log_info("Recovering the metadata: {}", change);
     };
@@ -274,13 +300,15 @@ void RecoverySubsystem::raise_stamp() {
   if (view->partition_count() > 0 && generation_.is_confirmed) stamp_.peers = {context_.self()};
   for (const auto& [id, replicas] : view->replica_counts()) stamp_.peers.insert(id);
   for (const BrokerView& broker : view->brokers()) stamp_.peers.insert(broker.id);
-  auto written = [this, term = stamp_.term](const MultiResult& result) {
+  const bool is_foreign = stamp_.foreign_count == MetadataStamp::kNextCount;
+  auto written = [this, is_foreign, term = stamp_.term](const MultiResult& result) {
     if (result.outcome != ZkOutcome::ok)
       return end_round(
           zookeeper_error("write", znodes::stamp_path(context_.self()), result.outcome));
     stamp_znode_.stat.version = stamp_znode_.exists ? stamp_znode_.stat.version + 1 : 0;
     stamp_znode_.exists = true;
     ++stamp_.count;
+    if (is_foreign) stamp_.foreign_count = stamp_.count;
     if (stamp_.term == term && !must_compare_) stamp_.term = {};
     stamp_.peers.insert(context_.self());
     stamp_.generation = std::max(stamp_.generation, generation_.number);
@@ -292,6 +320,7 @@ void RecoverySubsystem::raise_stamp() {
     end_round({});
   };
   std::vector ops{stamp_znode_.put(std::to_string(stamp_.count + 1).append(pause_.stamp_suffix()))};
+  if (is_foreign) ops.push_back(ZkOp::set(std::string(znodes::kStamps), "", kAnyVersion));
   // The first stamp after a recovery must not hide a second restore of the same backup.
   if (generation_.number > 0)
     ops.push_back(ZkOp::check(std::string(znodes::kGeneration), kAnyVersion));
@@ -370,8 +399,28 @@ void RecoverySubsystem::find_problems(const Question& question, Function<void(Pr
           "Correct the cause. The broker tries again every second."}});
   if (!hold_.awaits_confirmation()) return done({});
   if (question.topic) return done(restore_problems());
+  if (!waiter_ || session_ == nullptr || !session_->is_connected())
+    return plan_deletions(
+        std::move(done),
+        invalid_request("The broker is starting, stopping or disconnected from ZooKeeper."));
+  plan_reload_.run([this, done = std::move(done)](const Status& status) mutable {
+    plan_deletions(std::move(done), status);
+  });
+}
+
+void RecoverySubsystem::plan_deletions(Function<void(Problems)> done, const Status& configs) {
+  Problems known = restore_problems();
+  const bool is_pending = configs.code() == ErrorCode::REQUEST_TIMED_OUT || context_.is_stopping();
+  if (!configs || is_pending)
+    known.push_back({is_pending ? "restore-plan-pending" : "restore-config-unreadable",
+                     is_pending ? Severity::warning : Severity::error,
+                     brokers_text({context_.self()}), std::nullopt,
+                     "It is unknown what the confirmation would delete. " +
+                         (configs ? "The broker is stopping." : configs.error().message),
+                     "Check the plan of `quokka confirm-restore` again."});
+  if (is_pending) return done(std::move(known));
   context_.pool().run(
-      [&context = context_, found = restore_problems(), done = std::move(done)]() mutable {
+      [&context = context_, found = std::move(known), done = std::move(done)]() mutable {
         for (Problem& each : pending_log_deletions(context.services().get<LogDirectories>(),
                                                    context.self(), context.loop().wall_now()))
           found.push_back(std::move(each));

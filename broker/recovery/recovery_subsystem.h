@@ -47,11 +47,13 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   void compare(const StoredZnodes& now, const TermStamp& term, bool has_recovered);
   void read(const TermStamp& term, bool has_recovered);
   bool must_hold(bool is_ahead);
-  void recover(bool is_ahead, int64_t common_zxid);
+  bool has_foreign_history(const StoredZnodes& now, int64_t stored_count);
+  void recover(bool is_ahead, bool is_mixed, int64_t common_zxid);
   void raise_stamp();
   void end_round(const Status& status);
 
   Problems restore_problems() const;
+  void plan_deletions(Function<void(Problems)> done, const Status& configs);
 
   NodeContext& context_;
   DeletionHold& hold_;
@@ -60,6 +62,7 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   StampGuard guard_{context_, stamp_, [this] { compare_soon(); }};
   RetentionPause pause_{context_};
   ConfigReload reload_{context_, [this] { compare_soon(); }};
+  PlanReload plan_reload_{context_};
   StoredZnode stamp_znode_;
   znodes::Generation generation_;
   Status last_round_;

@@ -30,6 +30,12 @@ void StampGuard::store(const TermStamp& stamp, Task done) {
   write(std::move(done));
 }
 
+void StampGuard::store_foreign_roles(Task done) {
+  if (is_stopped_) return done();
+  stamp_.foreign_count = MetadataStamp::kNextCount;
+  write(std::move(done));
+}
+
 void StampGuard::write(Task done) {
   auto& directories = context_.services().get<LogDirectories>();
   auto written = [this, &directories, stored = stamp_.term,

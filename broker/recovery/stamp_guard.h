@@ -13,7 +13,8 @@ namespace quokka {
 // RecoverySubsystem owns it, and reports its comparisons to it on the coordination loop.
 class StampGuard final : public RestoreGuard {
  public:
-  // `stamp` is the owner's, and only its term is changed here. `compare` starts a comparison.
+  // `stamp` is the owner's, and only `term` and `foreign_count` are changed here. `compare` starts
+  // a comparison.
   StampGuard(NodeContext& context, MetadataStamp& stamp, Task compare)
       : context_(context), stamp_(stamp), compare_(std::move(compare)) {}
 
@@ -22,6 +23,7 @@ class StampGuard final : public RestoreGuard {
   }
   int64_t term() const override { return durable_term_.term; }
   void store(const TermStamp& stamp, Task done) override;
+  void store_foreign_roles(Task done) override;
   void prepare_producer_ids(Function<void(Status)> done) override;
 
   // The broker has run before, so ZooKeeper may lack producer ids that are in use.

@@ -474,10 +474,12 @@ TEST(RecordedFacts, AnotherProgramOrALostIdentityInvalidatesOnlyEarlierStamps) {
     broker.write(has_other_run ? kMarker : "/data/meta.properties", "");
     for (int starts = 0; starts < 2; ++starts) {
       const auto identity = broker.reopen();
-      EXPECT_EQ(identity->stamp, MetadataStamp{7});
+      EXPECT_EQ(identity->stamp.count, 7);
+      EXPECT_TRUE(identity->stamp.peers.empty());
+      EXPECT_TRUE(!has_other_run || identity->stamp.foreign_count == MetadataStamp::kNextCount);
       ASSERT_TRUE(broker.directories->bind_identity("cluster", kOne));
     }
-    ++stamp.count;
+    stamp.foreign_count = ++stamp.count;
     broker.store(stamp);
     broker.directories->close();
     EXPECT_EQ(broker.reopen()->stamp, stamp);

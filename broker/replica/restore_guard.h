@@ -24,6 +24,8 @@ class RestoreGuard {
   // Writes the controller's stamp to the log directories, without a request to ZooKeeper. `done`
   // also runs if they are all full or offline, because they take no records then.
   virtual void store(const TermStamp& stamp, Task done) = 0;
+  // Writes in the same way that this broker accepts roles from a controller that has no stamp.
+  virtual void store_foreign_roles(Task done) = 0;
 
   // Must precede each allocation of producer ids. After a reconnection it skips a range of ids,
   // because ZooKeeper may have lost an allocation that no stamp covers.

@@ -40,6 +40,11 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
   if (replica.has_full_disk)
     return {"The disk with the replica on " + who + " is full, so replication to it is paused.",
             "Free space on " + who + ". The replica then catches up without a restart."};
+  if (replica.is_distrusted)
+    return {"The log on " + who +
+                " has lost an election after a restore of ZooKeeper, and is being replaced with "
+                "the leader's.",
+            "If this lasts, look into the logs of " + who + " and the controller."};
   // Replicas are listed as offline after a disk failure, but also during a controlled shutdown.
   if (replica.has_failed_disk)
     return {"The log directory with the replica on " + who +
@@ -86,6 +91,7 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
   std::vector<BrokerId> absent, holders;
   for (const BrokerId id : partition.replicas) {
     if (std::ranges::count(partition.logs, id, &ReportedLog::broker) > 0) continue;
+    if (contains(partition.distrusted, id)) continue;
     absent.push_back(id);
     if (contains(partition.isr, id) || contains(facts.eligible, id) ||
         contains(has_shared ? facts.receivers : facts.last_known, id))
@@ -98,6 +104,8 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
       " No live replica is known to have every committed record. " + describe_logs(partition.logs);
   if (absent.empty() && !unread_log_advice(partition).empty()) {
     problem.advice = "If that does not help";
+  } else if (absent.empty() && !partition.distrusted.empty()) {
+    problem.advice = "If you accept that";
   } else if (absent.empty()) {
     problem.cause += " The records that would show which log is the newest have expired.";
     problem.advice = "If consumers can accept that offsets are used again";
@@ -119,6 +127,46 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
       (winner.end.value < 0 ? "that it lacks"
                             : "from offset " + std::to_string(winner.end.value) + " on") +
       " are lost.";
+}
+
+// Mirrors ControllerCore::are_all_records_distrusted().
+bool may_elect_distrusted(const PartitionView& partition) {
+  return !partition.distrusted.empty() &&
+         std::ranges::all_of(partition.logs, [&](const ReportedLog& log) {
+           const bool is_holder = contains(partition.isr, log.broker) ||
+                                  contains(partition.eligibility.eligible, log.broker);
+           return may_have_lost_all_records(log.end, log.integrity, is_holder);
+         });
+}
+
+// Returns true if the explanation is complete. It names no winner, because the controller reads a
+// distrusted log only during the election.
+bool explain_distrusted(const TopicPartition& name, const PartitionView& partition,
+                        Problem& problem) {
+  if (!partition.distrusted.empty())
+    problem.cause += " The log on " + brokers_text(partition.distrusted) +
+                     " has lost an election after a restore of ZooKeeper, and is replaced as soon "
+                     "as another replica leads.";
+  if (!may_elect_distrusted(partition)) return false;
+  if (!partition.logs.empty()) problem.cause += " " + describe_logs(partition.logs);
+  if (!partition.eligibility.eligible.empty())
+    problem.cause +=
+        " It has eligible leader replicas on " + brokers_text(partition.eligibility.eligible) + ".";
+  if (partition.logs.empty() && partition.offline_replicas != partition.replicas)
+    problem.advice.insert(
+        0,
+        "Run quokka explain again in a minute, because the controller may still elect a leader. ");
+  problem.advice +=
+      std::string(problem.advice.empty() || problem.advice.ends_with(" ") ? "" : " ") +
+      "If no other replica with records can be started, run kafka-leader-election.sh "
+      "--bootstrap-server HOST:PORT "
+      "--election-type unclean --topic " +
+      name.topic + " --partition " + std::to_string(name.partition.value) +
+      ". If the other live replicas have lost their logs, it also considers " +
+      brokers_text(partition.distrusted) +
+      ", and all records since the earlier election may be lost. The logs that lose are replaced, "
+      "and Kafka deletes them, so copy the partition's directories first.";
+  return true;
 }
 
 void explain_restored(const TopicPartition& name, const PartitionView& partition,
@@ -219,6 +267,7 @@ std::vector<MissingReplica> missing_replicas(const ClusterView& view,
     const bool is_registered = view.is_live(id);
     missing.push_back(
         {id, is_registered, is_registered && contains(partition.offline_replicas, id)});
+    missing.back().is_distrusted = contains(partition.distrusted, id);
     missing.back().has_full_disk = level_of(partition.full_replicas, id) != SpaceLevel::ample;
   }
   return missing;
@@ -228,6 +277,7 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
                         const ClusterView& view, std::optional<WallTime> since) {
   std::vector<BrokerId> gone, failed, full, behind;
   for (const BrokerId id : partition.replicas) {
+    if (contains(partition.distrusted, id)) continue;
     const bool is_in_sync = contains(partition.isr, id);
     if (is_in_sync && !view.is_live(id)) gone.push_back(id);
     if (is_in_sync && view.is_live(id) && contains(partition.offline_replicas, id))
@@ -270,6 +320,7 @@ Problem explain_offline(const TopicPartition& name, const PartitionView& partiti
                       ("Free space on " + brokers_text(full) + ". No restart is needed.");
     if (gone.empty() && failed.empty() && partition.logs.empty()) return problem;
   }
+  if (explain_distrusted(name, partition, problem)) return problem;
   if (!partition.logs.empty()) {
     explain_election_cost(name, partition, problem);
     return problem;

@@ -25,6 +25,7 @@ struct MissingReplica {
   std::optional<int64_t> records_behind{};  // nullopt: it has not fetched from this leader
   bool has_full_disk = false;
   const Suspect* suspect = nullptr;  // set if a suspicion covers the replica
+  bool is_distrusted = false;        // see PartitionView::distrusted
 };
 
 // A partition that has a leader and out-of-sync replicas.

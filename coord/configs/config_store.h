@@ -58,6 +58,8 @@ class ConfigStore final : public ZookeeperListener {
   int64_t changed_ms(const znodes::ConfigEntity& entity) const;
   // All that are not empty, by entity path.
   const std::map<std::string, znodes::ConfigMap, std::less<>>& all() const { return configs_; }
+  // The paths of the entities whose latest read has failed.
+  const std::set<std::string>& unread() const { return unread_; }
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;

@@ -78,6 +78,7 @@ Effects ControllerCore::on(const ControllerElected& event) {
                                         own_controllers_since_));
   for (const TopicPartition& tp : event.unreadable) picture_.put_unreadable(tp, {});
   inquiries_.set_generation(event.generation);
+  picture_.has_mixed_history = event.generation.is_mixed || event.generation.number == 0;
   if (!event.generation.is_applied && !event.generation.is_confirmed) distrust_all_states();
   for (const auto& [tp, state] : event.states)
     if (may_have_lost_restore_mark(tp, state, event, picture_) &&

@@ -152,8 +152,7 @@ bool ControllerCore::are_all_records_distrusted(const TopicPartition& tp) const 
     const ReplicaLog& log = inquiry->logs.at(id);
     const LeaderAndIsr& state = *partition->state;
     const bool is_holder = contains(state.isr, id) || contains(state.eligibility.eligible, id);
-    if (is_holder && log.integrity == LogIntegrity::intact) return false;
-    return log.end.value == 0 || log.integrity == LogIntegrity::recreated;
+    return may_have_lost_all_records(log.end, log.integrity, is_holder);
   };
   return removed_replicas_.has_live_distrusted(tp) &&
          std::ranges::all_of(picture_.present(tp, *partition), has_lost_its_log);

@@ -151,10 +151,7 @@ void LogInquiries::force(const TopicPartition& tp) {
 void LogInquiries::update_query(const TopicPartition& tp) {
   LogInquiry& inquiry = inquiries_.at(tp);
   if (!inquiry.is_restored) return;
-  // A scanned broker that has shown no lost stamp may have run Kafka, whatever it runs now.
-  has_seen_foreign_broker_ = has_seen_foreign_broker_ || has_foreign_broker(picture_) ||
-                             !std::ranges::includes(generation_.ahead, generation_.scanned);
-  std::optional query = RecordQuery{++last_serial_, {}, has_seen_foreign_broker_};
+  std::optional query = RecordQuery{++last_serial_, {}, may_have_reused_epochs(picture_)};
   for (const BrokerId id : picture_.partition(tp)->assignment.replicas) {
     // A failed read must not overrule a difference that has been found before.
     if (const znodes::RemovedReplica* record = picture_.removed_logs.find(id, tp))
@@ -194,7 +191,7 @@ znodes::Distrust LogInquiries::distrust_of(BrokerId id, const TopicPartition& tp
   const LogInquiry& inquiry = *find(tp);
   if (inquiry.mismatches && inquiry.query->logs.contains(id))
     return inquiry.mismatches->find(id, elected.leader) ? Distrust::always : Distrust::none;
-  return has_seen_foreign_broker_ ? Distrust::always : Distrust::if_mixed;
+  return may_have_reused_epochs(picture_) ? Distrust::always : Distrust::if_mixed;
 }
 
 bool LogInquiries::end(const TopicPartition& tp) {

@@ -140,7 +140,6 @@ class LogInquiries {
   std::optional<std::set<BrokerId>> responders_;  // since doubt_registrations()
   std::vector<TopicPartition> queried_;
   uint64_t last_serial_ = 0;
-  bool has_seen_foreign_broker_ = false;  // during an inquiry after a restore
 };
 
 // ELIGIBLE_LEADERS_NOT_AVAILABLE, for requests about a partition that has an inquiry.

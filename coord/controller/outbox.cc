@@ -101,6 +101,8 @@ PartitionView Outbox::partition_view(const TopicPartition& tp,
   view.replicas = partition.assignment.replicas;
   for (BrokerId id : view.replicas)
     if (!picture_.is_online(id, tp)) view.offline_replicas.push_back(id);
+  for (BrokerId id : view.offline_replicas)
+    if (awaits_replacement(picture_, id, tp)) view.distrusted.push_back(id);
   return view;
 }
 

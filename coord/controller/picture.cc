@@ -170,9 +170,16 @@ bool has_unusable_log(const Picture& picture, BrokerId id, const TopicPartition&
   return id != (state.leader.value >= 0 ? state.leader : state.isr.front());
 }
 
-bool has_foreign_broker(const Picture& picture) {
-  return std::ranges::any_of(picture.brokers(),
-                             [](const auto& each) { return !each.second.has_generations; });
+bool awaits_replacement(const Picture& picture, BrokerId id, const TopicPartition& tp) {
+  if (!has_unusable_log(picture, id, tp) || has_older_log(picture, id, tp)) return false;
+  const std::set<TopicPartition>* offline = picture.offline_dirs(id);
+  return picture.is_eligible(id) && (offline == nullptr || !offline->contains(tp));
+}
+
+bool may_have_reused_epochs(const Picture& picture) {
+  return picture.has_mixed_history || std::ranges::any_of(picture.brokers(), [](const auto& each) {
+           return !each.second.has_generations;
+         });
 }
 
 Error unreadable_state(const TopicPartition& tp) {

@@ -104,6 +104,8 @@ class Picture {
   std::optional<Replicas> take_unreadable(const TopicPartition& tp);
 
   RemovedLogs removed_logs;
+  // See znodes::Generation::is_mixed. It also holds if no stamp has ever revealed a restore.
+  bool has_mixed_history = false;
   Suspicions suspicions;
 
  private:
@@ -126,8 +128,10 @@ bool has_older_log(const Picture& picture, BrokerId id, const TopicPartition& tp
 // Returns true if the replica must not be used until the broker has removed such an older log, or a
 // log with znodes::Distrust.
 bool has_unusable_log(const Picture& picture, BrokerId id, const TopicPartition& tp);
-// Returns true if a live broker runs Kafka or a release up to 0.4.0.
-bool has_foreign_broker(const Picture& picture);
+// Returns true if the replica is offline only because its log is distrusted.
+bool awaits_replacement(const Picture& picture, BrokerId id, const TopicPartition& tp);
+// Returns true if Kafka or an earlier release runs, or may have run since ZooKeeper's backup.
+bool may_have_reused_epochs(const Picture& picture);
 
 // UNKNOWN_SERVER_ERROR, for requests about a partition that is_unreadable.
 Error unreadable_state(const TopicPartition& tp);

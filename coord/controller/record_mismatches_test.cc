@@ -1,6 +1,7 @@
 // Elections after a restore, when equal leader epochs do not prove equal records.
 #include <gtest/gtest.h>
 
+#include "coord/causes/partition_causes.h"
 #include "coord/controller/testing/core_harness.h"
 
 namespace quokka::record_mismatches_test {
@@ -81,6 +82,15 @@ class RecordMismatchesTest : public ::testing::Test, public CoreHarness {
     }
     return text;
   }
+  // Returns the advice of `quokka explain` for the latest metadata of the partition.
+  std::string advice() const {
+    std::string text;
+    for (const Send& send : sent)
+      if (const auto* metadata = std::get_if<MetadataSend>(&send))
+        for (const TopicView& topic : metadata->update->topics)
+          text = explain_offline(tp_, topic.partitions[0], ClusterView(), std::nullopt).advice;
+    return text;
+  }
   const LeaderAndIsr& state() const { return states.at(tp_); }
 
   const TopicPartition tp_{"t", PartitionIndex(0)};
@@ -140,10 +150,10 @@ TEST_F(RecordMismatchesTest, ALogThatAFailedDiskHasHiddenIsRemovedWhenTheDiskIsB
   EXPECT_EQ(requests_to(kKafka), "remove;role;remove;");
 }
 
-TEST_F(RecordMismatchesTest, AScannedLogStaysDistrustedThroughReassignmentsAndAnUpgrade) {
+TEST_F(RecordMismatchesTest, AnAbsentLogStaysDistrustedThroughReassignmentsAndAnUpgrade) {
   stop(kKafka);
   restore();
-  generation.scanned = {kKafka};
+  generation.is_mixed = true;
   fail_over();
   elect_uncleanly();
   for (const Replicas& replicas : {Replicas{kOne, kTwo}, Replicas{kOne, kTwo, kKafka}}) {
@@ -175,6 +185,17 @@ TEST_F(RecordMismatchesTest, AnAbsentReplicaKeepsItsLogOnlyIfNoBrokerIsForeign) 
     start(kKafka);
     EXPECT_EQ(requests_to(kKafka), is_quokka ? "role;" : "remove;");
   }
+}
+
+TEST_F(RecordMismatchesTest, AnAbsentKafkaReplicaThatReturnsAsQuokkaIsReplaced) {
+  stop(kKafka);
+  restore();
+  elect_uncleanly();
+  generation.is_mixed = true;
+  fail_over();
+  with_eligibility.insert(kKafka);
+  start(kKafka);
+  EXPECT_EQ(requests_to(kKafka), "remove;");
 }
 
 TEST_F(RecordMismatchesTest, AKnownDifferenceOutlastsAnElectionByKafka) {
@@ -290,6 +311,7 @@ TEST_F(RecordMismatchesTest, ADistrustedLogBeatsAnEmptyOneButOnlyOnRequest) {
   for (const BrokerId id : {kKafka, kOne}) start(id);
   for (int half = 0; half < 2; ++half) handle(LogInquiryHalfOver{});
   EXPECT_EQ(state().leader, kNoLeader);
+  EXPECT_NE(advice().find("also considers broker 3"), std::string::npos) << advice();
   elect_uncleanly();
   EXPECT_EQ(state().leader, kKafka);
 }
@@ -301,6 +323,7 @@ TEST_F(RecordMismatchesTest, TheLastLogIsNotRemovedAndCanStillBeElected) {
   for (const BrokerId id : {kTwo, kOne}) stop(id);
   start(kKafka);
   EXPECT_EQ(requests_to(kKafka), "");
+  EXPECT_NE(advice().find("also considers broker 3"), std::string::npos) << advice();
   elect_uncleanly();
   EXPECT_EQ(state().leader, kKafka);
   start(kOne);

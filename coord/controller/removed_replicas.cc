@@ -58,10 +58,7 @@ RemovedReplicas::Removal* RemovedReplicas::find_distrusted(BrokerId broker,
 
 bool RemovedReplicas::has_live_distrusted(const TopicPartition& tp) const {
   return std::ranges::any_of(picture_.partition(tp)->assignment.replicas, [&](BrokerId id) {
-    const std::set<TopicPartition>* offline = picture_.offline_dirs(id);
-    return picture_.is_eligible(id) && has_unusable_log(picture_, id, tp) &&
-           !has_older_log(picture_, id, tp) && removals_.at(id).at(tp).step == Step::pending &&
-           (offline == nullptr || !offline->contains(tp));
+    return awaits_replacement(picture_, id, tp) && removals_.at(id).at(tp).step == Step::pending;
   });
 }
 
@@ -210,7 +207,7 @@ bool RemovedReplicas::is_trusted_again(BrokerId broker, const TopicPartition& tp
   if (state->eligibility.is_restored) return false;  // The election decides.
   if (contains(state->isr, broker) && !has_unusable_log(picture_, broker, tp)) return true;
   return distrust == znodes::Distrust::if_mixed && picture_.broker(broker) != nullptr &&
-         !has_foreign_broker(picture_);
+         !may_have_reused_epochs(picture_);
 }
 
 // Kafka and earlier releases ignore the topic id in StopReplica. If the log may belong to the newer

@@ -3,6 +3,7 @@
 #include "coord/causes/problem.h"
 #include "coord/recovery/znode_transaction.h"
 #include "coord/session/ensure_path.h"
+#include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/recovery.h"
 #include "coord/znodes/restore_mark.h"
@@ -27,8 +28,9 @@ void set_generation_flag(ZookeeperSession& session, int32_t number, bool znodes:
     ops.push_back(now[0].put(znodes::encode(*stored)));
     // Only a new controller stops waiting for the brokers that the operator has given up, and
     // reads the topic deletions that were requested while a scanned one was awaited.
-    if (stored->is_confirmed && !(stored->awaited().empty() && stored->scanned.empty()) &&
-        now[1].exists)
+    const bool ends_wait =
+        stored->is_confirmed && !(stored->awaited().empty() && stored->scanned.empty());
+    if ((ends_wait || flag == &znodes::Generation::is_mixed) && now[1].exists)
       ops.push_back(now[1].remove());
     return ops;
   };
@@ -117,6 +119,25 @@ void mark_generation_applied(ZookeeperSession& session, int32_t generation) {
   set_generation_flag(session, generation, &znodes::Generation::is_applied, [](const Status&) {});
 }
 
+void mark_generation_mixed(ZookeeperSession& session, int32_t generation,
+                           Function<void(Status)> done) {
+  set_generation_flag(session, generation, &znodes::Generation::is_mixed, std::move(done));
+}
+
+// A controller of this release writes the run whenever it writes the epoch. A recovery also writes
+// the epoch: either together with the generation, or for a late replica when the generation is
+// applied. No controller can reuse a lost leader epoch at that stage.
+bool is_latest_controller_foreign(const StoredZnode& epoch, const StoredZnode& run,
+                                  const StoredZnode& generation) {
+  const auto stored = znodes::parse_generation(generation.data.value_or(""));
+  if (stored && stored->is_applied && !stored->is_confirmed) return false;
+  const auto latest = znodes::parse_controller_epoch(epoch.data.value_or(""));
+  if (!latest || latest->value == 0 || latest->value == INT32_MAX) return false;
+  if (std::max(generation.stat.mzxid, run.stat.mzxid) >= epoch.stat.mzxid) return false;
+  return znodes::extend_controller_run(run.data.value_or(""), ControllerEpoch(latest->value + 1))
+             .first > *latest;
+}
+
 void report_scanned_broker(ZookeeperSession& session, BrokerId broker) {
   const auto edit = [broker](const StoredZnodes& now) -> Result<std::vector<ZkOp>> {
     Result<znodes::Generation> stored = znodes::parse_generation(now[0].data.value_or(""));
@@ -133,7 +154,8 @@ void hold_deletions(ZookeeperSession& session, int32_t lost, Function<void(Statu
     Result<znodes::Generation> stored = znodes::parse_generation(now.data.value_or(""));
     if (!stored) return stored.error();
     if (stored->number > lost || !stored->is_confirmed) return ZnodeWrite();
-    const znodes::Generation next{lost + 1, {}, {}, stored->is_applied, false};
+    znodes::Generation next{lost + 1, {}, {}, stored->is_applied, false};
+    next.is_mixed = stored->is_mixed;
     return ZnodeWrite{.ops = {now.put(znodes::encode(next))}};
   };
   compare_and_set(session, std::string(znodes::kGeneration), begin, std::move(done));

@@ -11,6 +11,16 @@ namespace quokka {
 // the next controller only compares the logs once more.
 void mark_generation_applied(ZookeeperSession& session, int32_t generation);
 
+// Sets Generation::is_mixed, and ends the controller's term so that its successor reads the flag.
+void mark_generation_mixed(ZookeeperSession& session, int32_t generation,
+                           Function<void(Status)> done);
+
+// Returns true if Kafka or an earlier release has won the latest controller election. The arguments
+// are /controller_epoch, kControllerRun and kGeneration. Read the epoch first, or write on
+// condition that the others are unchanged.
+bool is_latest_controller_foreign(const StoredZnode& epoch, const StoredZnode& run,
+                                  const StoredZnode& generation);
+
 // Marks a broker that cannot report by itself as reported, if it is in Generation::scanned. If this
 // write is lost, the next change of the brokers or of the controller repeats it.
 void report_scanned_broker(ZookeeperSession& session, BrokerId broker);

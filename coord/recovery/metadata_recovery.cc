@@ -164,6 +164,9 @@ void MetadataRecovery::edit_generation(Function<void(znodes::Generation&)> chang
     if (!stored) return stored.error();
     generation_ = *stored;
     change(generation_);
+    if (!generation_.is_confirmed &&
+        (settings_.is_mixed || is_latest_controller_foreign(now[1], now[4], now[0])))
+      generation_.is_mixed = true;
     std::vector<ZkOp> ops;
     if (generation_ == *stored) return ops;
     ops.push_back(now[0].put(znodes::encode(generation_)));
@@ -177,7 +180,8 @@ void MetadataRecovery::edit_generation(Function<void(znodes::Generation&)> chang
     return ops;
   };
   edit({std::string(znodes::kGeneration), std::string(znodes::kControllerEpoch),
-        std::string(znodes::kController), znodes::stamp_path(logs_.broker)},
+        std::string(znodes::kController), znodes::stamp_path(logs_.broker),
+        std::string(znodes::kControllerRun)},
        std::move(write), std::move(done));
 }
 
@@ -227,7 +231,9 @@ void MetadataRecovery::join_generation() {
                     false,
                     false,
                     generation.ahead,
-                    generation.scanned};
+                    generation.scanned,
+                    generation.is_mixed &&
+                        (!generation.is_confirmed || generation.number > stamp.generation)};
     }
     if (generation.is_confirmed) return;
     generation.members.insert(stamp.peers.begin(), stamp.peers.end());

@@ -54,7 +54,8 @@ class MetadataRecovery {
     bool is_ahead = true;
     int64_t common_zxid = -1;  // of the broker's stamp in ZooKeeper, which both histories share
     uint64_t random = 0;
-    bool executes = true;  // Otherwise the changes are only reported.
+    bool executes = true;   // Otherwise the changes are only reported.
+    bool is_mixed = false;  // The caller has evidence for Generation::is_mixed.
     // Returns the topic's description in remote storage, or nullopt if it has none.
     std::function<Result<std::optional<RemoteTopic>>(const LocalLogs::Topic&)> find_tiered{};
     std::function<void(const std::string&)> report = [](const std::string&) {};

@@ -84,6 +84,17 @@ TEST_F(MetadataRecoveryTest, EachBrokerAddsItselfOnceAndNobodyLeads) {
             int64_t{1} << 32);
 }
 
+TEST_F(MetadataRecoveryTest, OnlyAForeignControllerMakesTheGenerationMixed) {
+  restore_backup();
+  zookeeper_.put(std::string(znodes::kControllerRun),
+                 znodes::encode(znodes::ControllerRun{ControllerEpoch(1), ControllerEpoch(3)}));
+  ASSERT_TRUE(start(1));
+  EXPECT_FALSE(generation().is_mixed) << "the recovery itself has raised the epoch";
+  zookeeper_.put("/controller_epoch", "8");
+  ASSERT_TRUE(recover(2));
+  EXPECT_TRUE(generation().is_mixed);
+}
+
 TEST_F(MetadataRecoveryTest, AReplicaThatMovedSinceTheBackupIsAddedButNotAsInSync) {
   ASSERT_TRUE(recover(1));
   const znodes::PartitionState backed_up{

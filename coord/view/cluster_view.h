@@ -64,6 +64,8 @@ struct PartitionView {
   // Set while only an unclean election can bring the partition online. That election would choose the first entry.
   std::vector<ReportedLog> logs{};
   FullReplicas full_replicas{};  // known from Quokka's controllers only
+  // These live replicas count as offline until their logs, which have lost an election after a restore, are replaced.
+  std::vector<BrokerId> distrusted{};
 
   bool operator==(const PartitionView&) const = default;
 };

@@ -58,7 +58,7 @@ class MetadataHash {
   }
   void add_one(const PartitionView& partition) {
     const auto& [index, leader, leader_epoch, controller_epoch, partition_epoch, isr, replicas,
-                 offline, recovering, eligibility, logs, full] = partition;
+                 offline, recovering, eligibility, logs, full, distrusted] = partition;
     const auto& [eligible, last_known, shared_end, min_isr, outage, is_restored, receivers] =
         eligibility;
     add(index, leader, leader_epoch, controller_epoch, partition_epoch, isr, replicas, offline,
@@ -66,6 +66,7 @@ class MetadataHash {
     // Without these facts, the digest equals that of release 0.4.0.
     if (eligibility != Eligibility{eligible, last_known})
       add(shared_end, min_isr, outage, is_restored, receivers);
+    if (!distrusted.empty()) add(distrusted);
   }
 
   uint64_t value_ = 0;

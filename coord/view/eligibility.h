@@ -54,6 +54,13 @@ struct ReportedLog {
   bool operator==(const ReportedLog&) const = default;
 };
 
+// Returns true if an unclean election should consider distrusted logs before it takes this one.
+// `is_holder` means that the replica is in the ISR or ELR.
+inline bool may_have_lost_all_records(Offset end, LogIntegrity integrity, bool is_holder) {
+  if (is_holder && integrity == LogIntegrity::intact) return false;
+  return end.value == 0 || integrity == LogIntegrity::recreated;
+}
+
 // Describes each log, for the controller's log and for `quokka explain`. The winner comes first.
 std::string describe_logs(const std::vector<ReportedLog>& logs);
 

@@ -18,6 +18,7 @@ std::string encode(const Generation& generation) {
   json.open().field("version", 1).field("generation", generation.number);
   json.ids("members", generation.members).ids("reported", generation.reported);
   if (!generation.scanned.empty()) json.ids("scanned", generation.scanned);
+  if (generation.is_mixed) json.field("mixed", 1);
   json.ids("ahead", generation.ahead).field("applied", generation.is_applied ? 1 : 0);
   return json.field("confirmed", generation.is_confirmed ? 1 : 0).close().take();
 }
@@ -39,7 +40,8 @@ Result<Generation> parse_generation(std::string_view text) {
                         reader.integer(root, "applied", 0, 1) == 1,
                         reader.integer(root, "confirmed", 0, 1) == 1,
                         brokers("ahead"),
-                        brokers("scanned")};
+                        brokers("scanned"),
+                        reader.int32(root, "mixed", 0) != 0};
   if (!reader.ok()) return reader.error();
   return generation;
 }

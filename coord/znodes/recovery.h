@@ -3,7 +3,9 @@
 //
 //   /cluster/quokka_generation   {"version":1,"generation":<number>,"members":[<broker id>,...],
 //                                 "reported":[<broker id>,...],"applied":<0|1>,"confirmed":<0|1>,
-//                                 "ahead":[<broker id>,...],"scanned":[<broker id>,...]}
+//                                 "ahead":[<broker id>,...],"scanned":[<broker id>,...],
+//                                 "mixed":<0|1>}
+//   /cluster/quokka_stamps       (empty, and rewritten for each MetadataStamp::foreign_count)
 //   /cluster/quokka_stamps/<id>  <count>[ settled]
 //   /cluster/quokka_terms/<slot> {"version":1,"term":<term>,"count":<count>}
 //   /cluster/quokka_controllers  {"version":1,"first_epoch":<epoch>,"last_epoch":<epoch>}
@@ -36,6 +38,8 @@ struct Generation {
   // `quokka recover-metadata` has added the logs of these brokers. Kafka and earlier releases
   // cannot report by themselves, so the controller does that for them when they register.
   std::set<BrokerId> scanned{};
+  // Kafka or an earlier release may have run since the backup, so logs may differ within an epoch.
+  bool is_mixed = false;
 
   bool awaits(BrokerId id) const { return members.contains(id) && !reported.contains(id); }
   std::vector<BrokerId> awaited() const;

@@ -24,7 +24,7 @@ inline constexpr std::string_view kRemovedReplicas = "/cluster/quokka_removed_re
 // truncation would repair. If it loses the election, it is removed, but its replica stays assigned.
 enum class Distrust : uint8_t {
   none = 0,
-  if_mixed = 1,  // The log is removed if Kafka or an earlier release runs when its broker returns.
+  if_mixed = 1,  // The log is removed if may_have_reused_epochs() when its broker returns.
   always = 2,
 };
 

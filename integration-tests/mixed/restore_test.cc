@@ -80,6 +80,22 @@ class MixedRestoreTest : public testing::Test {
     znodes_->write("/brokers/topics/" + topic, R"({"version":1,"partitions":{"0":[2]}})");
     ASSERT_TRUE(eventually(client_timeout_ms, [&] { return znodes_->all_in_sync(topic); }));
   }
+  void let_kafka_reuse_an_epoch() {
+    for (const int id : {kKafka, kStale}) cluster_->stop_broker(id);
+    for (int i = 0; i < 2; ++i) produce(kAhead, "lost");
+    const auto epoch = [this] { return znodes_->partition_state("ledger", 0)->leader_epoch; };
+    const LeaderEpoch lost_epoch = epoch();
+    cluster_->stop_broker(kAhead);
+    ASSERT_NO_FATAL_FAILURE(restore());
+
+    // This state makes the reuse of the epoch certain, which otherwise depends on the timing.
+    znodes_->write("/brokers/topics/ledger/partitions/0/state",
+                   znodes::encode(znodes::PartitionState{
+                       BrokerId(kKafka), lost_epoch, ControllerEpoch(1), {BrokerId(kKafka)}}));
+    start(kKafka);
+    produce(kKafka, "new");
+    ASSERT_EQ(epoch(), lost_epoch);
+  }
   int leader() { return znodes_->partition_state("ledger", 0)->leader.value; }
 
   std::optional<LocalCluster> cluster_;
@@ -113,20 +129,7 @@ TEST_F(MixedRestoreTest, KafkaElectsNoLeaderFromTheBackupBeforeOrAfterTheConfirm
 }
 
 TEST_F(MixedRestoreTest, RecordsThatKafkaHasWrittenInALostEpochNeedTheOperator) {
-  for (const int id : {kKafka, kStale}) cluster_->stop_broker(id);
-  for (int i = 0; i < 2; ++i) produce(kAhead, "lost");
-  const auto epoch = [this] { return znodes_->partition_state("ledger", 0)->leader_epoch; };
-  const LeaderEpoch lost_epoch = epoch();
-  cluster_->stop_broker(kAhead);
-  ASSERT_NO_FATAL_FAILURE(restore());
-
-  // This state makes the reuse of the epoch certain, which otherwise depends on the timing.
-  znodes_->write("/brokers/topics/ledger/partitions/0/state",
-                 znodes::encode(znodes::PartitionState{
-                     BrokerId(kKafka), lost_epoch, ControllerEpoch(1), {BrokerId(kKafka)}}));
-  start(kKafka);
-  produce(kKafka, "new");
-  ASSERT_EQ(epoch(), lost_epoch);
+  ASSERT_NO_FATAL_FAILURE(let_kafka_reuse_an_epoch());
   start(kAhead);
   ASSERT_TRUE(is_controller_soon(kAhead));
   for (const int id : {kKafka, kAhead}) cluster_->stop_broker(id);
@@ -143,6 +146,25 @@ TEST_F(MixedRestoreTest, RecordsThatKafkaHasWrittenInALostEpochNeedTheOperator) 
   for (const int id : {kStale, kAhead}) cluster_->stop_broker(id);
   ASSERT_NO_FATAL_FAILURE(await_kafka_controller("after"));
   ASSERT_EQ(leader(), kKafka);
+  const std::vector<KafkaRecord> records = records_of(cluster_->address(kKafka), "ledger");
+  EXPECT_EQ(std::ranges::count(records, "lost", &KafkaRecord::value), 100);
+}
+
+TEST_F(MixedRestoreTest, KafkasLogIsReplacedIfQuokkaTookItOverBeforeTheRestoreWasNoticed) {
+  ASSERT_NO_FATAL_FAILURE(let_kafka_reuse_an_epoch());
+  cluster_->stop_broker(kKafka);
+  cluster_->start_in_place(kKafka, false);
+  cluster_->wait_until_ready(kKafka);
+  ASSERT_TRUE(is_controller_soon(kKafka));
+  cluster_->stop_broker(kKafka);
+  start(kAhead);
+  ASSERT_TRUE(is_controller_soon(kAhead));
+  run_tool({"kafka-leader-election", "--bootstrap-server", cluster_->address(kAhead),
+            "--election-type", "unclean", "--topic", "ledger", "--partition", "0"});
+  for (const int id : {kStale, kKafka}) start(id);
+  ASSERT_TRUE(is_in_sync_soon()) << cluster_->explanation();
+  for (const int id : {kStale, kAhead}) cluster_->stop_broker(id);
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] { return leader() == kKafka; }));
   const std::vector<KafkaRecord> records = records_of(cluster_->address(kKafka), "ledger");
   EXPECT_EQ(std::ranges::count(records, "lost", &KafkaRecord::value), 100);
 }

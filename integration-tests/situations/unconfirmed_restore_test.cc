@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 
 #include "integration-tests/clients/cluster_znodes.h"
 #include "integration-tests/clients/kafka_client.h"
@@ -13,12 +14,12 @@ namespace {
 
 class UnconfirmedRestoreTest : public ::testing::Test {
  protected:
-  std::string tool(std::vector<std::string> words) {
+  std::string tool(std::vector<std::string> words, int status = 0) {
     words.insert(words.begin(), built_programs_directory() + "/quokka-tools");
     words.insert(words.end(), {"--bootstrap-server", cluster_.bootstrap()});
     Child child;
     child.start(words, cluster_.directory() + "/tool-" + std::to_string(++tools_));
-    EXPECT_EQ(child.wait(client_timeout_ms), 0) << child.output();
+    EXPECT_EQ(child.wait(client_timeout_ms), status) << child.output();
     return child.output();
   }
   void keep_forever(const std::string& topic) {
@@ -31,6 +32,20 @@ class UnconfirmedRestoreTest : public ::testing::Test {
     producer.flush_all_delivered();
   }
   size_t count(const std::string& topic) { return records_of(cluster_.bootstrap(), topic).size(); }
+  bool is_mixed() {
+    return ClusterZnodes(cluster_.zookeeper_connect())
+               .text("/cluster/quokka_generation")
+               .value()
+               .find("mixed") != std::string::npos;
+  }
+  // Leaves the log directory as Kafka does after a clean shutdown.
+  void restart_after_kafka() {
+    cluster_.stop_broker(1);
+    std::ofstream(cluster_.data_directory(1) + "/.kafka_cleanshutdown")
+        << R"({"version":0,"brokerEpoch":-1})";
+    cluster_.start_broker(1);
+    cluster_.wait_until_ready(1);
+  }
   void restart_with_copy(const std::string& from, const std::string& to,
                          const BrokerKeys& keys = {}) {
     cluster_.stop_broker(1);
@@ -75,10 +90,20 @@ TEST_F(UnconfirmedRestoreTest, NothingIsLostAndOnlyTheConfirmationDeletes) {
   produce("ledger");
   EXPECT_THAT(tool({"confirm-restore"}), ::testing::HasSubstr("scratch"));
   EXPECT_EQ(count("scratch"), 1u);
-  // The confirmation overtakes the notification of this change.
-  ClusterZnodes(cluster_.zookeeper_connect())
-      .write("/config/topics/ledger", R"({"version":1,"config":{"retention.ms":"-1"}})");
-  tool({"confirm-restore", "--execute"});
+  // The confirmation overtakes the notifications of these changes.
+  ClusterZnodes znodes(cluster_.zookeeper_connect());
+  znodes.write("/config/topics/ledger", R"({"version":1,"config":{"retention.ms":"-1"})");
+  EXPECT_THAT(tool({"confirm-restore", "--execute"}, 1),
+              ::testing::HasSubstr("/config/topics/ledger cannot be parsed"));
+  znodes.write("/config/topics/ledger", R"({"version":1,"config":{"retention.msec":"-1"}})");
+  znodes.change_config("brokers/<default>",
+                       {{"log.retention.hours", "-1"}, {"log.retention.bytes", "1G"}});
+  EXPECT_THAT(tool({"confirm-restore", "--execute", "--force"}, 1),
+              ::testing::ContainsRegex("log.retention.bytes.*log.retention.hours.*retention.msec"));
+  znodes.change_config("brokers/<default>", {});
+  znodes.write("/config/topics/ledger", R"({"version":1,"config":{"retention.ms":"-1"}})");
+  znodes.write("/config/topics/scratch", R"({"version":1,"config":{"retention.ms":"2592000"}})");
+  EXPECT_THAT(tool({"confirm-restore", "--execute"}), ::testing::HasSubstr("retention.ms=2592000"));
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
     return tool({"kafka-get-offsets", "--topic", "scratch", "--time", "earliest"}) ==
            "scratch:0:1\n";
@@ -87,6 +112,18 @@ TEST_F(UnconfirmedRestoreTest, NothingIsLostAndOnlyTheConfirmationDeletes) {
   EXPECT_EQ(count("newer"), 1u);
   EXPECT_THAT(tool({"kafka-consumer-groups", "--describe", "--group", "billing"}),
               ::testing::ContainsRegex("newer +0 +1 +1"));
+}
+
+TEST_F(UnconfirmedRestoreTest, OnlyAKafkaThatRanAfterTheBackupMakesTheGenerationMixed) {
+  restart_after_kafka();
+  restart_with_copy(data_, backup_);
+  restart_with_copy(backup_, data_);
+  EXPECT_FALSE(is_mixed());
+  tool({"confirm-restore", "--execute"});
+  restart_after_kafka();
+  EXPECT_TRUE(is_mixed());
+  restart_with_copy(backup_, data_);
+  EXPECT_TRUE(is_mixed()) << "only the disk knows it now";
 }
 
 }  // namespace

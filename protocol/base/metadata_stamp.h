@@ -31,6 +31,8 @@ struct TermStamp {
 // stores the stamp in its log directories. A count on disk that is above the znode's therefore
 // proves that ZooKeeper has lost data, regardless of what other brokers have written since.
 struct MetadataStamp {
+  static constexpr int64_t kNextCount = INT64_MAX;  // for `foreign_count`, until `count` is raised
+
   int64_t count = 0;
   int32_t generation = 0;  // the number of restores that the cluster has recovered from
   ControllerEpoch controller_epoch{0};
@@ -38,6 +40,9 @@ struct MetadataStamp {
   std::set<BrokerId> peers{};    // the brokers that are live or have replicas
   BrokerId owner{};
   TermStamp term{};  // the latest from a controller, unless `count` was raised after it
+  // The first count after the logs were last written by Kafka or an earlier release, or under such
+  // a controller. Those reuse lost leader epochs if they run on a backup.
+  int64_t foreign_count = 0;
 
   bool operator==(const MetadataStamp&) const = default;
 };

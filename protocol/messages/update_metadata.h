@@ -53,6 +53,7 @@ struct UpdateMetadataRequest {
     bool is_restored = false;
     Array<BrokerId> receivers{};
     Array<UpdateMetadataFullReplica> full_replicas{};
+    Array<BrokerId> distrusted{};
   };
   struct UpdateMetadataTopicState {
     std::string_view topic_name;
@@ -119,6 +120,7 @@ inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataPartitionState
   c.tag(m.last_known_elr, 26, "last_known_elr", since(6).or_dropped());
   c.tag(m.full_replicas, 27, "full_replicas", since(6).or_dropped());
   c.tag(m.receivers, 28, "receivers", since(6).or_dropped());
+  c.tag(m.distrusted, 29, "distrusted", since(6).or_dropped());
   c.tag(m.is_recovering, 31, "is_recovering", since(6).or_dropped());
 }
 inline void fields(Codec& c, UpdateMetadataRequest::UpdateMetadataTopicState& m) {

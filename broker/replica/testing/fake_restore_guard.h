@@ -11,6 +11,7 @@ namespace quokka {
 struct FakeRestoreGuard final : RestoreGuard {
   bool may_obey(ControllerEpoch) const override { return obeys; }
   int64_t term() const override { return 0; }
+  void store_foreign_roles(Task done) override { done(); }
   void store(const TermStamp& stamp, Task done) override {
     stamp.term == 0 ? done() : writes.push_back(std::move(done));
   }

@@ -40,6 +40,7 @@ std::string update_metadata(const MetadataSend& send, int16_t version) {
       state.zk_version = view.partition_epoch.value;
       state.replicas = view.replicas;
       state.offline_replicas = view.offline_replicas;
+      state.distrusted = view.distrusted;
       state.is_recovering = view.recovering;
       state.elr = view.eligibility.eligible;
       state.last_known_elr = view.eligibility.last_known;

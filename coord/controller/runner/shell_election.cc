@@ -261,6 +261,8 @@ void ControllerRunner::Shell::elected(ControllerEpoch epoch, int32_t epoch_versi
 void ControllerRunner::Shell::raise_epoch(ControllerEpoch known) {
   std::vector<ZkOp> ops;
   ops.push_back(ZkOp::set(std::string(znodes::kControllerEpoch), znodes::encode_controller_epoch(known), epoch_version_));
+  // Without this write, brokers would take the new epoch for that of a foreign controller.
+  ops.push_back(ZkOp::set(std::string(znodes::kControllerRun), znodes::encode(znodes::extend_controller_run(controller_run_.value_or(""), epoch_)), kAnyVersion));
   ops.push_back(ZkOp::remove(std::string(znodes::kController), kAnyVersion));
   ports_.session.multi(
       std::move(ops), in_term([known](Shell& self, MultiResult result) {

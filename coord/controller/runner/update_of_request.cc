@@ -20,6 +20,7 @@ PartitionView partition_of(const State& state) {
   view.isr.assign(state.isr.begin(), state.isr.end());
   view.replicas.assign(state.replicas.begin(), state.replicas.end());
   view.offline_replicas.assign(state.offline_replicas.begin(), state.offline_replicas.end());
+  view.distrusted.assign(state.distrusted.begin(), state.distrusted.end());
   view.recovering = state.is_recovering;
   view.eligibility = {{state.elr.begin(), state.elr.end()},
                       {state.last_known_elr.begin(), state.last_known_elr.end()},

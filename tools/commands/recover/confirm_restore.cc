@@ -42,7 +42,8 @@ bool hides_findings(const Problem& problem) {
   return problem.kind == "broker-silent" || problem.kind == "broker-suspected" ||
          problem.kind == "authentication-fails" || problem.kind == "zookeeper-unreachable" ||
          problem.kind == "disk-hangs" || problem.kind == "disk-failed" ||
-         problem.kind == "restore-plan-pending" || problem.kind == "remote-store-unavailable";
+         problem.kind == "restore-plan-pending" || problem.kind == "remote-store-unavailable" ||
+         problem.kind == "restore-config-unreadable";
 }
 
 Result<RestorePlan> read_plan(BlockingClient& client) {
@@ -109,6 +110,9 @@ Status await_release(BlockingClient& client, bool accepts_gaps) {
 
 Status run(const Options& options, BlockingClient& client) {
   Result<RestorePlan> plan = read_plan(client);
+  // The first report may have been begun for another caller. The second one then makes the brokers
+  // reload the configs, and the third has the remote records that these would delete.
+  for (int again = 0; again < 2 && plan && plan->generation; ++again) plan = read_plan(client);
   for (const MonoTime deadline = client.now() + Duration::seconds(10);
        plan && plan->is_pending && client.now() < deadline;) {
     client.pause(kPollInterval);
