@@ -145,6 +145,7 @@ void handle(CallPtr call, Decoded<DescribeClusterRequest> decoded, const BrokerI
   const Parts parts{identity, views, access};
   if (!request.question || !may_ask_why(access)) return answer(std::move(call), request, parts, nullptr);
   Result<Question> question = parse_question(*request.question);
+  if (question) question->plan_id = request.plan_id;
   if (!question) {
     DescribeClusterResponse response;
     response.error_code = question.code();

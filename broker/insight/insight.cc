@@ -65,11 +65,8 @@ void Insight::explain(Question question, ExplainScope scope, Function<void(Probl
       return subsystems_.find_problems(question, [done = std::move(done)](Problems found) mutable {
         done(the_worst_of(std::move(found)));
       });
-    if (!question.is_about_everything()) return explain_all(question, std::move(done));
-    // An operator allows deletions on the strength of such a report, so it must be current.
-    problems_.forget_if([](const Problems& known) {
-      return std::ranges::count(known, "restore-unconfirmed", &Problem::kind) > 0;
-    });
+    if (!question.is_about_everything() || question.plan_id != 0)
+      return explain_all(question, std::move(done));
     problems_.ask([done = std::move(done)](const Lookup<Problems>::FoundPtr& found) mutable {
       done(found->value);
     });
@@ -160,6 +157,7 @@ void Insight::ask_other(BrokerId broker, const Question& question, const Answers
   DescribeClusterRequest request;
   request.explain_alone = true;
   request.question = query;
+  request.plan_id = question.plan_id;
   client_.send<DescribeClusterResponse>(
       broker, request, {kDescribeCluster, kPatience}, gathering,
       [this, broker, answers,

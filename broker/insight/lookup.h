@@ -38,10 +38,6 @@ class Lookup {
       for (Function<void(FoundPtr)>& each : told) each(found_);
     });
   }
-  template <class Predicate>
-  void forget_if(Predicate is_outdated) {
-    if (found_ && is_outdated(found_->value)) found_.reset();
-  }
 
  private:
   bool is_fresh() const { return found_ && loop_.now() - found_->at < kept_; }

@@ -1,5 +1,7 @@
 #include "broker/recovery/config_reload.h"
 
+#include <algorithm>
+
 #include "broker/control/control_requests.h"
 #include "broker/control/deletion_configs.h"
 #include "coord/configs/config_store.h"
@@ -8,9 +10,7 @@
 namespace quokka {
 namespace {
 
-// A peer waits 1.5 seconds for all findings.
-constexpr Duration kPlanReloadTimeout = Duration::millis(700),
-                   kSlowReloadKept = Duration::seconds(3);
+constexpr size_t kRestorePlansMax = 64;
 
 // Calls `done` on the coordination loop when the logs have the current configs.
 void reload_configs(NodeContext& context, Function<void(Status)> done) {
@@ -28,25 +28,20 @@ void reload_configs(NodeContext& context, Function<void(Status)> done) {
 
 }  // namespace
 
-void PlanReload::run(StepDone done) {
-  if (is_slow_ || context_.loop().now() < valid_until_) return done(result_);
-  waiters_.push_back(std::move(done));
-  if (waiters_.size() > 1) return;
-  timeout_.call_after(kPlanReloadTimeout, [this] {
-    is_slow_ = true;
-    result_ = Error{ErrorCode::REQUEST_TIMED_OUT, "The broker is still reloading the configs."};
-    tell_waiters();
-  });
+std::optional<Status> PlanReload::poll(int64_t plan_id) {
+  auto plan = std::ranges::find(plans_, plan_id, &Plan::id);
+  if (plan == plans_.end()) {
+    if (plans_.size() == kRestorePlansMax) plans_.erase(plans_.begin());
+    plan = plans_.insert(plans_.end(), Plan{plan_id, begun_ + 1});
+  }
+  if (ended_ >= plan->needed_reload) return result_;
+  if (begun_ > ended_) return std::nullopt;
+  ++begun_;
   reload_configs(context_, scope_.bind([this](const Status& status) {
-    timeout_.cancel();
-    if (std::exchange(is_slow_, false)) valid_until_ = context_.loop().now() + kSlowReloadKept;
+    ++ended_;
     result_ = status ? check_deletion_configs(context_.services().get<ConfigStore>()) : status;
-    tell_waiters();
   }));
-}
-
-void PlanReload::tell_waiters() {
-  for (StepDone& done : std::exchange(waiters_, {})) done(result_);
+  return std::nullopt;
 }
 
 void ConfigReload::advance() {

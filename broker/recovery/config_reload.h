@@ -2,6 +2,7 @@
 // resume.
 #pragma once
 
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -9,27 +10,28 @@
 
 namespace quokka {
 
-// Reloads the configs before a plan, because the confirmation also applies znodes that were edited
-// without a notification. Concurrent callers share one reload. RecoverySubsystem owns it, and calls
-// it on the coordination loop.
+// Reloads the configs once for each Question::plan_id, because the confirmation also applies znodes
+// that were edited without a notification. RecoverySubsystem owns it, and calls it on the
+// coordination loop.
 class PlanReload {
  public:
   explicit PlanReload(NodeContext& context) : context_(context) {}
 
-  // `done` gets the result of check_deletion_configs(), or REQUEST_TIMED_OUT if the reload is slow.
-  // The result of a slow reload serves the calls of the next seconds. The broker must have started.
-  void run(StepDone done);
+  // Returns nullopt until a reload that began after the plan's first call has ended. The broker
+  // must have started.
+  std::optional<Status> poll(int64_t plan_id);
 
  private:
-  void tell_waiters();
+  struct Plan {
+    int64_t id = 0;
+    uint64_t needed_reload = 0;
+  };
 
   NodeContext& context_;
-  std::vector<StepDone> waiters_;
+  std::vector<Plan> plans_;         // oldest first
+  uint64_t begun_ = 0, ended_ = 0;  // At most one reload runs.
   Status result_;
-  bool is_slow_ = false;  // The running reload has timed out.
-  MonoTime valid_until_;
-  Scope scope_{context_.loop()};
-  Scope::Timer timeout_{scope_};
+  Scope scope_;
 };
 
 // The confirmation can overtake the notifications of the configs that the operator has corrected

@@ -399,26 +399,20 @@ void RecoverySubsystem::find_problems(const Question& question, Function<void(Pr
           "Correct the cause. The broker tries again every second."}});
   if (!hold_.awaits_confirmation()) return done({});
   if (question.topic) return done(restore_problems());
-  if (!waiter_ || session_ == nullptr || !session_->is_connected())
-    return plan_deletions(
-        std::move(done),
-        invalid_request("The broker is starting, stopping or disconnected from ZooKeeper."));
-  plan_reload_.run([this, done = std::move(done)](const Status& status) mutable {
-    plan_deletions(std::move(done), status);
-  });
-}
-
-void RecoverySubsystem::plan_deletions(Function<void(Problems)> done, const Status& configs) {
   Problems known = restore_problems();
-  const bool is_pending = configs.code() == ErrorCode::REQUEST_TIMED_OUT || context_.is_stopping();
-  if (!configs || is_pending)
-    known.push_back({is_pending ? "restore-plan-pending" : "restore-config-unreadable",
-                     is_pending ? Severity::warning : Severity::error,
-                     brokers_text({context_.self()}), std::nullopt,
-                     "It is unknown what the confirmation would delete. " +
-                         (configs ? "The broker is stopping." : configs.error().message),
-                     "Check the plan of `quokka confirm-restore` again."});
-  if (is_pending) return done(std::move(known));
+  if (question.plan_id != 0) {
+    const std::string self = brokers_text({context_.self()});
+    const std::optional<Status> configs =
+        waiter_ && session_ != nullptr ? plan_reload_.poll(question.plan_id) : std::nullopt;
+    if (!configs) {
+      known.push_back({"restore-plan-pending", Severity::warning, self, std::nullopt,
+                       "The broker has not reloaded the configs yet.", "Try again in a minute."});
+      return done(std::move(known));
+    }
+    if (!*configs)
+      known.push_back({"restore-config-unreadable", Severity::error, self, std::nullopt,
+                       configs->error().message, "Correct the cause, and check the plan again."});
+  }
   context_.pool().run(
       [&context = context_, found = std::move(known), done = std::move(done)]() mutable {
         for (Problem& each : pending_log_deletions(context.services().get<LogDirectories>(),

@@ -53,7 +53,6 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   void end_round(const Status& status);
 
   Problems restore_problems() const;
-  void plan_deletions(Function<void(Problems)> done, const Status& configs);
 
   NodeContext& context_;
   DeletionHold& hold_;

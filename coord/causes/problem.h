@@ -48,6 +48,9 @@ struct Question {
   // With `group`: the subsystems of one broker report their figures about the group, as notices
   // that a program reads. The reader skips the kinds that it does not know.
   bool wants_figures = false;
+  // Identifies a run of `quokka confirm-restore`, whose plan needs current configs. It is not part
+  // of the text form, because earlier releases reject unknown parameters.
+  int64_t plan_id = 0;
 
   bool is_about_everything() const { return !topic && !group && !client; }
   bool includes(const TopicPartition& asked) const {

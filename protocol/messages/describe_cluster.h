@@ -33,12 +33,14 @@ struct DescribeClusterRequest {
   bool include_fenced_brokers = false;
   Bytes link_orders;
   Bytes link_query;
+  int64_t plan_id = 0;  // see Question
 };
 
 inline void fields(Codec& c, DescribeClusterRequest& m) {
   c.field(m.include_cluster_authorized_operations, "include_cluster_authorized_operations");
   c.field(m.endpoint_type, "endpoint_type", since(1));
   c.field(m.include_fenced_brokers, "include_fenced_brokers", since(2));
+  c.tag(m.plan_id, 22, "plan_id", always().or_dropped());
   c.tag(m.link_orders, 23, "link_orders", always().or_dropped());
   c.tag(m.link_query, 24, "link_query", always().or_dropped());
   c.tag(m.balance_query, 25, "balance_query", always().or_dropped());

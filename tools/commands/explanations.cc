@@ -49,6 +49,7 @@ Result<Explanations> ask_why(BlockingClient& patient, const Question& question) 
   const std::string query = query_of(question);
   DescribeClusterRequest request;
   request.question = query;
+  request.plan_id = question.plan_id;
   // The controller is asked first, because it is the broker most likely to respond. A frozen broker
   // stays in the metadata until its ZooKeeper session expires, and a request to it has to time out.
   // A frozen controller, however, is replaced within seconds.

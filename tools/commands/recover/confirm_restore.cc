@@ -1,6 +1,7 @@
 // quokka confirm-restore: ends the hold on deletions that follows a restore of ZooKeeper.
 #include <algorithm>
 #include <iostream>
+#include <random>
 
 #include "coord/causes/incidents.h"
 #include "coord/causes/problem_text.h"
@@ -35,7 +36,8 @@ struct RestorePlan {
   Problems deletions, awaited;
   std::string gaps;  // explains why findings may be missing; empty if none are
   bool has_offline_partitions = false;
-  bool is_pending = false;  // A broker is still counting.
+  bool is_pending = false;       // A broker is still counting.
+  bool has_lasting_gap = false;  // Waiting would not complete the plan.
 };
 
 bool hides_findings(const Problem& problem) {
@@ -46,8 +48,10 @@ bool hides_findings(const Problem& problem) {
          problem.kind == "restore-config-unreadable";
 }
 
-Result<RestorePlan> read_plan(BlockingClient& client) {
-  const Result<Explanations> report = ask_why(client, {});
+Result<RestorePlan> read_plan(BlockingClient& client, int64_t plan_id = 0) {
+  Question question;
+  question.plan_id = plan_id;
+  const Result<Explanations> report = ask_why(client, question);
   if (!report) return report.error();
   if (!report->are_told)
     return Error{ErrorCode::UNSUPPORTED_VERSION,
@@ -58,7 +62,10 @@ Result<RestorePlan> read_plan(BlockingClient& client) {
     if (each.kind == "restore-would-delete") plan.deletions.push_back(each);
     if (each.kind == "restore-awaits-brokers") plan.awaited.push_back(each);
     if (each.kind == "offline") plan.has_offline_partitions = true;
-    if (each.kind == "restore-plan-pending") plan.is_pending = true;
+    if (each.kind == "restore-plan-pending")
+      plan.is_pending = true;
+    else if (hides_findings(each))
+      plan.has_lasting_gap = true;
     if (hides_findings(each)) plan.gaps += text_of(Problems{each}, client.wall_now());
     if (each.kind != "restore-unconfirmed") continue;
     // subject := "metadata generation " number
@@ -109,14 +116,14 @@ Status await_release(BlockingClient& client, bool accepts_gaps) {
 }
 
 Status run(const Options& options, BlockingClient& client) {
-  Result<RestorePlan> plan = read_plan(client);
-  // The first report may have been begun for another caller. The second one then makes the brokers
-  // reload the configs, and the third has the remote records that these would delete.
-  for (int again = 0; again < 2 && plan && plan->generation; ++again) plan = read_plan(client);
-  for (const MonoTime deadline = client.now() + Duration::seconds(10);
-       plan && plan->is_pending && client.now() < deadline;) {
+  const int64_t plan_id = int64_t{std::random_device()()} + 1;
+  Result<RestorePlan> plan = read_plan(client, plan_id);
+  for (const MonoTime began = client.now(); plan && plan->is_pending;) {
+    const Duration patience =
+        plan->has_lasting_gap ? Duration::seconds(10) : client.settings().api_timeout;
+    if (client.now() - began >= patience) break;
     client.pause(kPollInterval);
-    plan = read_plan(client);
+    plan = read_plan(client, plan_id);
   }
   if (!plan) return plan.error();
   if (!plan->gaps.empty()) std::cout << "This report is incomplete:\n" << plan->gaps << "\n";

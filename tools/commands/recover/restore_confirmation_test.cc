@@ -42,7 +42,7 @@ class RestoredBrokers {
     if (request.key == ApiKey::DESCRIBE_CLUSTER) {
       std::vector<DescribeClusterResponse::Problem> problems;
       for (const std::string& kind : kinds_)
-        if (confirmed_ < 0 && (kind != "restore-plan-pending" || ++pending_reports_ < 5))
+        if (confirmed_ < 0 && (kind != "restore-plan-pending" || ++pending_reports_ < 3))
           problems.push_back({kind, 1, "metadata generation 12", -1, "", ""});
       DescribeClusterResponse response;
       response.wall_ms = 1;
@@ -85,7 +85,7 @@ TEST(ConfirmRestore, NeedsForceWhileBrokersAreAwaitedOrSilent) {
 TEST(ConfirmRestore, WaitsUntilTheBrokersHaveCountedTheRemoteRecords) {
   RestoredBrokers brokers({"restore-unconfirmed", "restore-plan-pending"});
   EXPECT_EQ(brokers.run({"--execute"}), 0);
-  EXPECT_GE(brokers.pending_reports(), 5);
+  EXPECT_GE(brokers.pending_reports(), 3);
 }
 
 TEST(ConfirmRestore, AFullReportNeedsForceOnlyIfItMayLackDeletions) {
