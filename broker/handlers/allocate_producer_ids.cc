@@ -2,6 +2,7 @@
 //
 // NOT_CONTROLLER elsewhere, BROKER_ID_NOT_REGISTERED and STALE_BROKER_EPOCH for a broker that is not, or no longer, the registered one.
 #include "protocol/messages/allocate_producer_ids.h"
+#include "broker/control/control_requests.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "coord/controller/runner.h"
@@ -11,9 +12,11 @@ namespace quokka {
 namespace allocate_producer_ids {
 namespace {
 
-void handle(CallPtr call, Decoded<AllocateProducerIdsRequest> decoded, ControllerRunner& controller) {
-  const AllocateProducerIdsRequest& request = decoded.request;
-  controller.allocate_producer_ids(request.broker_id, request.broker_epoch, [answered = std::move(call)](Result<ProducerIdRange> range) mutable {
+void handle(CallPtr call, Decoded<AllocateProducerIdsRequest> decoded, ControllerRunner& controller, ControlRequests& control, Loop& coordination) {
+  const auto allocate = [&controller, request = decoded.request](Function<void(Result<ProducerIdRange>)> then) {
+    controller.allocate_producer_ids(request.broker_id, request.broker_epoch, std::move(then));
+  };
+  auto respond = [answered = std::move(call)](Result<ProducerIdRange> range) mutable {
     AllocateProducerIdsResponse response;
     response.error_code = range.code();
     if (range) {
@@ -21,6 +24,11 @@ void handle(CallPtr call, Decoded<AllocateProducerIdsRequest> decoded, Controlle
       response.producer_id_len = range->count;
     }
     reply(std::move(answered), response);
+  };
+  if (!controller.is_active()) return respond(Error{ErrorCode::NOT_CONTROLLER, {}});
+  // The requesting broker may be Kafka, or may not have reached a restored ZooKeeper yet.
+  coordination.post([&control, &coordination, allocate, respond = std::move(respond)]() mutable {
+    allocate_unused_ids<ProducerIdRange>(control.guard(), coordination, allocate, std::move(respond));
   });
 }
 

@@ -7,7 +7,7 @@
 // Not in Kafka: the answer lists the problems of the cluster and their causes if the request has tagged field 31 and the client has Describe or
 // ClusterAction on the cluster. With the same permission, tagged field 26 gets the samples for the dashboard's charts instead of the brokers,
 // tagged field 25 gets the balancer's report from the controller, and tagged field 24 the status of links. The controller's orders for a link, in
-// tagged field 23, need ClusterAction.
+// tagged field 23, need ClusterAction. Tagged field 22 identifies a run of confirm-restore, and makes each broker reload its configs once.
 #include <string>
 #include <vector>
 

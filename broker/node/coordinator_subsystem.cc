@@ -204,10 +204,9 @@ void CoordinatorSubsystem::drain(Task done) {
 }
 
 void CoordinatorSubsystem::allocate_producer_ids(BlockAllocated done) {
-  context_.services().get<RestoreGuard>().prepare_producer_ids(
-      [this, done = std::move(done)](const Status& status) mutable {
-        status ? request_producer_ids(std::move(done)) : done(status.error());
-      });
+  allocate_unused_ids<ProducerIdBlock>(
+      context_.services().get<RestoreGuard>(), context_.loop(),
+      [this](BlockAllocated then) { request_producer_ids(std::move(then)); }, std::move(done));
 }
 
 void CoordinatorSubsystem::request_producer_ids(BlockAllocated done) {

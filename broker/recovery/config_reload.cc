@@ -28,32 +28,31 @@ void reload_configs(NodeContext& context, Function<void(Status)> done) {
 
 }  // namespace
 
-std::optional<Status> PlanReload::poll(int64_t plan_id) {
+std::optional<Status> ConfigReload::poll_plan(int64_t plan_id) {
   auto plan = std::ranges::find(plans_, plan_id, &Plan::id);
   if (plan == plans_.end()) {
     if (plans_.size() == kRestorePlansMax) plans_.erase(plans_.begin());
     plan = plans_.insert(plans_.end(), Plan{plan_id, begun_ + 1});
   }
-  if (ended_ >= plan->needed_reload) return result_;
-  if (begun_ > ended_) return std::nullopt;
-  ++begun_;
-  reload_configs(context_, scope_.bind([this](const Status& status) {
-    ++ended_;
-    result_ = status ? check_deletion_configs(context_.services().get<ConfigStore>()) : status;
-  }));
+  if (ended_ >= plan->needed_reload) return plan_result_;
+  begin();
   return std::nullopt;
 }
 
-void ConfigReload::advance() {
-  if (step_ != Step::due) return;
-  step_ = Step::running;
-  reload_configs(context_, scope_.bind([this](const Status& status) {
-    step_ = status ? Step::done : Step::due;
-    if (status) return on_done_();
-    log_error_every(Duration::seconds(30),
-                    "Deletions do not resume until the configs can be read: {}",
-                    status.error().message);
-  }));
+void ConfigReload::begin() {
+  if (begun_ > ended_) return;
+  ++begun_;
+  const auto on_ended = [this](const Status& status) {
+    ++ended_;
+    plan_result_ = status ? check_deletion_configs(context_.services().get<ConfigStore>()) : status;
+    if (!status)
+      return log_error_every(Duration::seconds(30),
+                             "Deletions do not resume until the configs can be read: {}",
+                             status.error().message);
+    succeeded_ = ended_;
+    if (is_done()) on_done_();
+  };
+  reload_configs(context_, scope_.bind(on_ended));
 }
 
 }  // namespace quokka

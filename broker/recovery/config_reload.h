@@ -10,16 +10,29 @@
 
 namespace quokka {
 
-// Reloads the configs once for each Question::plan_id, because the confirmation also applies znodes
-// that were edited without a notification. RecoverySubsystem owns it, and calls it on the
-// coordination loop.
-class PlanReload {
+// The operator may have edited config znodes without a notification, and the confirmation can
+// overtake a notification. RecoverySubsystem owns the reload, and calls it on the coordination
+// loop.
+class ConfigReload {
  public:
-  explicit PlanReload(NodeContext& context) : context_(context) {}
+  // `on_done` runs when is_done() has become true.
+  ConfigReload(NodeContext& context, Task on_done)
+      : context_(context), on_done_(std::move(on_done)) {}
 
-  // Returns nullopt until a reload that began after the plan's first call has ended. The broker
-  // must have started.
-  std::optional<Status> poll(int64_t plan_id);
+  // Requests the reload that must succeed before deletions resume.
+  void request() {
+    if (needed_for_release_ == 0) needed_for_release_ = begun_ + 1;
+  }
+  // Begins a requested reload, or repeats a failed one. The broker must have started.
+  void advance() {
+    if (succeeded_ < needed_for_release_) begin();
+  }
+  bool is_done() const { return needed_for_release_ > 0 && succeeded_ >= needed_for_release_; }
+  void reset() { needed_for_release_ = 0; }
+
+  // Returns nullopt until a reload that began after the first call with this Question::plan_id has
+  // ended. The broker must have started.
+  std::optional<Status> poll_plan(int64_t plan_id);
 
  private:
   struct Plan {
@@ -27,37 +40,14 @@ class PlanReload {
     uint64_t needed_reload = 0;
   };
 
-  NodeContext& context_;
-  std::vector<Plan> plans_;         // oldest first
-  uint64_t begun_ = 0, ended_ = 0;  // At most one reload runs.
-  Status result_;
-  Scope scope_;
-};
-
-// The confirmation can overtake the notifications of the configs that the operator has corrected
-// before it. RecoverySubsystem owns the reload, and calls it on the coordination loop.
-class ConfigReload {
- public:
-  ConfigReload(NodeContext& context, Task on_done)
-      : context_(context), on_done_(std::move(on_done)) {}
-
-  void request() {
-    if (step_ == Step::none) step_ = Step::due;
-  }
-  // Begins a requested reload, or repeats a failed one. The broker must have started.
-  void advance();
-  bool is_done() const { return step_ == Step::done; }
-  void reset() {
-    scope_.restart();
-    step_ = Step::none;
-  }
-
- private:
-  enum class Step { none, due, running, done };
+  void begin();
 
   NodeContext& context_;
   Task on_done_;
-  Step step_ = Step::none;
+  uint64_t begun_ = 0, ended_ = 0, succeeded_ = 0;  // Reloads are numbered, and one runs at a time.
+  uint64_t needed_for_release_ = 0;
+  std::vector<Plan> plans_;  // oldest first
+  Status plan_result_;
   Scope scope_;
 };
 

@@ -71,6 +71,7 @@ RecoverySubsystem::~RecoverySubsystem() {
 
 // No broker can notice a restore while only those run that were down since the backup. Each of
 // them has to start first, so a start moves the cluster away from the ids that may have been lost.
+// A new or wiped broker cannot notice a restore either.
 void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone done) {
   stamp_ = on_disk;
   // The disk was cloned or reused, or another program has run on it since.
@@ -85,7 +86,6 @@ void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone do
     begin_round();
   });
   pause_.begin(stamp_.peers);
-  if (!stamp_.peers.empty()) guard_.on_restarted();
   guard_.prepare_producer_ids(std::move(check));
 }
 
@@ -402,11 +402,15 @@ void RecoverySubsystem::find_problems(const Question& question, Function<void(Pr
   Problems known = restore_problems();
   if (question.plan_id != 0) {
     const std::string self = brokers_text({context_.self()});
+    // A stopping broker has unloaded its groups, so its plan would lack their offsets.
+    const bool can_plan =
+        waiter_ && !context_.is_stopping() && session_ != nullptr && session_->is_connected();
     const std::optional<Status> configs =
-        waiter_ && session_ != nullptr ? plan_reload_.poll(question.plan_id) : std::nullopt;
+        can_plan ? reload_.poll_plan(question.plan_id) : std::nullopt;
     if (!configs) {
       known.push_back({"restore-plan-pending", Severity::warning, self, std::nullopt,
-                       "The broker has not reloaded the configs yet.", "Try again in a minute."});
+                       "The broker is stopping, or has not reloaded the configs yet.",
+                       "Try again in a minute."});
       return done(std::move(known));
     }
     if (!*configs)

@@ -61,7 +61,6 @@ class RecoverySubsystem final : public Subsystem, private ZookeeperListener {
   StampGuard guard_{context_, stamp_, [this] { compare_soon(); }};
   RetentionPause pause_{context_};
   ConfigReload reload_{context_, [this] { compare_soon(); }};
-  PlanReload plan_reload_{context_};
   StoredZnode stamp_znode_;
   znodes::Generation generation_;
   Status last_round_;

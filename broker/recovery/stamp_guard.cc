@@ -52,8 +52,9 @@ void StampGuard::prepare_producer_ids(Function<void(Status)> done) {
   if (is_stopped_ || !must_skip_producer_ids_) return done({});
   skip_lost_producer_ids(context_.services().get<ZookeeperSession>(), stamp_.producer_id_max,
                          context_.ports().random.next(),
-                         scope_.bind([this, done = std::move(done)](const Status& status) mutable {
-                           must_skip_producer_ids_ = !status;
+                         scope_.bind([this, before = reconnections_,
+                                      done = std::move(done)](const Status& status) mutable {
+                           must_skip_producer_ids_ = !status || reconnections_ != before;
                            done(status);
                          }));
 }
@@ -65,6 +66,7 @@ void StampGuard::on_disconnected() {
 
 void StampGuard::on_reconnected(Duration session_timeout) {
   on_disconnected();
+  ++reconnections_;
   must_skip_producer_ids_ = true;
   doubts_terms_until_ = context_.loop().now() + session_timeout;
 }

@@ -25,9 +25,8 @@ class StampGuard final : public RestoreGuard {
   void store(const TermStamp& stamp, Task done) override;
   void store_foreign_roles(Task done) override;
   void prepare_producer_ids(Function<void(Status)> done) override;
+  uint64_t reconnections() const override { return reconnections_; }
 
-  // The broker has run before, so ZooKeeper may lack producer ids that are in use.
-  void on_restarted() { must_skip_producer_ids_ = true; }
   void on_disconnected();
   void on_reconnected(Duration session_timeout);
   // ZooKeeper has this broker's stamps, or has been repaired.
@@ -49,7 +48,8 @@ class StampGuard final : public RestoreGuard {
   std::atomic<ControllerEpoch> untrusted_until_{kAllControllers};
   // A controller of a lost history can go on sending its requests until its session has expired.
   MonoTime doubts_terms_until_;
-  bool must_skip_producer_ids_ = false;
+  uint64_t reconnections_ = 0;
+  bool must_skip_producer_ids_ = true;
   bool is_stopped_ = false;
   Scope scope_{context_.loop()};
 };

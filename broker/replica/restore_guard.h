@@ -2,6 +2,7 @@
 #pragma once
 
 #include "protocol/base/function.h"
+#include "protocol/base/loop.h"
 #include "protocol/base/metadata_stamp.h"
 #include "protocol/base/result.h"
 
@@ -30,6 +31,30 @@ class RestoreGuard {
   // Must precede each allocation of producer ids. After a reconnection it skips a range of ids,
   // because ZooKeeper may have lost an allocation that no stamp covers.
   virtual void prepare_producer_ids(Function<void(Status)> done) = 0;
+  // Returns how often this broker has reconnected to ZooKeeper.
+  virtual uint64_t reconnections() const = 0;
 };
+
+// Runs `allocate`, which passes a block of producer ids to its argument on any thread. A block is
+// discarded if the broker has reconnected meanwhile, because the pending request may have read a
+// backup. Call it on `coordination`, where `done` runs too.
+template <class Block, class Allocate>
+void allocate_unused_ids(RestoreGuard& guard, Loop& coordination, Allocate allocate,
+                         Function<void(Result<Block>)> done) {
+  auto check = [&guard, before = guard.reconnections(),
+                done = std::move(done)](Result<Block> block) mutable {
+    if (guard.reconnections() == before) return done(std::move(block));
+    done(Error{ErrorCode::REQUEST_TIMED_OUT, "the connection to ZooKeeper was interrupted"});
+  };
+  guard.prepare_producer_ids([&coordination, allocate = std::move(allocate),
+                              check = std::move(check)](const Status& status) mutable {
+    if (!status) return check(status.error());
+    allocate([&coordination, check = std::move(check)](Result<Block> block) mutable {
+      coordination.post([check = std::move(check), block = std::move(block)]() mutable {
+        check(std::move(block));
+      });
+    });
+  });
+}
 
 }  // namespace quokka

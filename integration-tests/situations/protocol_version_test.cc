@@ -40,7 +40,7 @@ TEST_F(ProtocolVersionTest, TheVersionOfKafka2StaysUntilTheFileRaisesIt) {
   KafkaAdmin(cluster_.bootstrap()).create_topic_and_wait("orders", 1, 1);
   producer.send("orders", 0, "first");
   producer.flush_all_delivered();
-  EXPECT_THAT(text("/latest_producer_id_block"), HasSubstr(R"("block_end":"999")"));
+  EXPECT_THAT(text("/latest_producer_id_block"), HasSubstr(R"("broker":1,)"));
 
   restart({});
   EXPECT_THAT(stored(), HasSubstr("2.3-IV1"));

@@ -16,7 +16,9 @@ struct FakeRestoreGuard final : RestoreGuard {
     stamp.term == 0 ? done() : writes.push_back(std::move(done));
   }
   void prepare_producer_ids(Function<void(Status)> done) override { done({}); }
+  uint64_t reconnections() const override { return reconnected; }
 
+  uint64_t reconnected = 0;
   bool obeys = true;
   std::vector<Task> writes;  // Calling one completes that write.
 };

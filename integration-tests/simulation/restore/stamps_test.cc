@@ -72,6 +72,12 @@ TEST_F(StampsTest, ALeaderThatCannotStoreTheStampCommitsWhenItCan) {
   EXPECT_GE(replica->state().high_watermark, waiting.log_end);
 }
 
+TEST_F(StampsTest, ABrokerWithoutAStampSkipsProducerIdsAtItsStart) {
+  const auto block = znodes::parse_producer_id_block(cluster_.znode(znodes::kProducerIdBlock));
+  ASSERT_TRUE(block);
+  EXPECT_GE(block->last, int64_t{1} << 32);
+}
+
 TEST_F(StampsTest, TheFirstAllocationAfterAReconnectionSkipsProducerIds) {
   cluster_.zookeeper.put(std::string(znodes::kProducerIdBlock), "");
   for (const auto& each : cluster_.brokers) {
