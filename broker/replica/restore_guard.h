@@ -28,8 +28,8 @@ class RestoreGuard {
   // Writes in the same way that this broker accepts roles from a controller that has no stamp.
   virtual void store_foreign_roles(Task done) = 0;
 
-  // Must precede each allocation of producer ids. After a reconnection it skips a range of ids,
-  // because ZooKeeper may have lost an allocation that no stamp covers.
+  // Must precede each allocation of producer ids. At the start and after a reconnection it skips a
+  // range of ids, because ZooKeeper may have lost an allocation that no stamp covers.
   virtual void prepare_producer_ids(Function<void(Status)> done) = 0;
   // Returns how often this broker has reconnected to ZooKeeper.
   virtual uint64_t reconnections() const = 0;
