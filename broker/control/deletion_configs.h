@@ -7,7 +7,7 @@ namespace quokka {
 
 // Returns INVALID_CONFIG, with advice, if brokers would ignore such a config of a topic or a
 // broker. After a restore of ZooKeeper, it may be the operator's attempt to correct the backup.
-// The result is as current as the store's latest reads.
+// It checks the cached configs, so call ConfigStore::load_all() first.
 Status check_deletion_configs(const ConfigStore& store);
 
 }  // namespace quokka

@@ -17,7 +17,7 @@ void reload_configs(NodeContext& context, Function<void(Status)> done) {
   auto on_loaded = [&context, done = std::move(done)](const Status& status) mutable {
     if (!status || context.is_stopping())
       return done(status ? invalid_request("The broker is stopping.") : status);
-    // The logs get their new configs in this queue.
+    // Config changes reach the logs through the control queue, so this task runs after them.
     context.services().get<ControlRequests>().run(
         [&loop = context.loop(), done = std::move(done)]() mutable {
           loop.post([done = std::move(done)]() mutable { done({}); });

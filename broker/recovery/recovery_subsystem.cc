@@ -71,7 +71,7 @@ RecoverySubsystem::~RecoverySubsystem() {
 
 // No broker can notice a restore while only those run that were down since the backup. Each of
 // them has to start first, so a start moves the cluster away from the ids that may have been lost.
-// A new or wiped broker cannot notice a restore either.
+// A new or wiped broker has no stamp to compare, so it skips producer ids too.
 void RecoverySubsystem::check_at_start(const MetadataStamp& on_disk, StepDone done) {
   stamp_ = on_disk;
   // The disk was cloned or reused, or another program has run on it since.

@@ -25,7 +25,8 @@ class RestoreGuard {
   // Writes the controller's stamp to the log directories, without a request to ZooKeeper. `done`
   // also runs if they are all full or offline, because they take no records then.
   virtual void store(const TermStamp& stamp, Task done) = 0;
-  // Writes in the same way that this broker accepts roles from a controller that has no stamp.
+  // Records on disk that this broker accepts roles from a controller of Kafka or an earlier
+  // release. `done` runs as for store().
   virtual void store_foreign_roles(Task done) = 0;
 
   // Must precede each allocation of producer ids. At the start and after a reconnection it skips a

@@ -40,8 +40,8 @@ struct MetadataStamp {
   std::set<BrokerId> peers{};    // the brokers that are live or have replicas
   BrokerId owner{};
   TermStamp term{};  // the latest from a controller, unless `count` was raised after it
-  // The first count after the logs were last written by Kafka or an earlier release, or under such
-  // a controller. Those reuse lost leader epochs if they run on a backup.
+  // The value of `count` just after Kafka or an earlier release last wrote these logs or was their
+  // controller, or 0. If those programs run on a backup, they reuse the lost leader epochs.
   int64_t foreign_count = 0;
 
   bool operator==(const MetadataStamp&) const = default;
