@@ -80,7 +80,8 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   }
   result.high_watermark = snapshot->high_watermark;
   result.last_stable_offset = snapshot->last_stable_offset;
-  result.log_start = snapshot->log_start;
+  // The controller skips the records that all replicas would read from the object store.
+  result.log_start = query.is_inspection ? snapshot->local_log_start : snapshot->log_start;
   result.diverging = snapshot->diverging;
   result.end = snapshot->end;
   result.purged_end = snapshot->purged_end;

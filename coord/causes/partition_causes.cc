@@ -187,7 +187,12 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
     problem.advice +=
         " If all replicas are lost, first move the partition to a live broker with "
         "kafka-reassign-partitions.sh.";
-  if (partition.logs.empty()) return;
+  if (partition.logs.empty()) {
+    problem.advice.insert(0,
+                          "Wait while the controller logs that it is comparing records. If a Kafka "
+                          "broker has led or followed since the restore, restart it now. ");
+    return;
+  }
   problem.advice.insert(0, unread_log_advice(partition));
   problem.cause += " " + describe_logs(partition.logs);
   std::vector<BrokerId> mismatched;

@@ -74,11 +74,11 @@ bool RestoreComparison::is_conclusive() const {
   };
   if (responders_.size() > 1 && std::ranges::any_of(responders_, is_unknown)) return false;
   return measured_.empty() ||
-         (measured_ == responders_ && !complete_.empty() && matches_all(winner()));
+         (measured_ == responders_ && !complete_.empty() && mismatch_count(winner()) == 0);
 }
 
-bool RestoreComparison::matches_all(BrokerId id) const {
-  return std::ranges::none_of(
+ptrdiff_t RestoreComparison::mismatch_count(BrokerId id) const {
+  return std::ranges::count_if(
       measured_, [&](BrokerId other) { return mismatches_.find(id, other).has_value(); });
 }
 
@@ -88,7 +88,7 @@ BrokerId RestoreComparison::winner() const {
     return std::tuple(log.high_watermark, log.last_epoch, log.end);
   };
   const auto start = [&](BrokerId id) {
-    return std::tuple(logs_.at(id).start, !matches_all(id), logs_.at(id).is_probed);
+    return std::tuple(logs_.at(id).start, mismatch_count(id), logs_.at(id).is_probed);
   };
   return complete_.empty() ? *std::ranges::max_element(fallback_, {}, committed)
                            : *std::ranges::min_element(complete_, {}, start);

@@ -29,7 +29,7 @@ class RestoreComparison {
  private:
   // `measured_` must not be empty.
   BrokerId winner() const;
-  bool matches_all(BrokerId id) const;
+  ptrdiff_t mismatch_count(BrokerId id) const;
 
   const ReplicaLogs& logs_;
   RecordMismatches mismatches_;

@@ -150,6 +150,19 @@ TEST_F(MixedRestoreTest, RecordsThatKafkaHasWrittenInALostEpochNeedTheOperator) 
   EXPECT_EQ(std::ranges::count(records, "lost", &KafkaRecord::value), 100);
 }
 
+TEST_F(MixedRestoreTest, RecordsAboveKafkasHighWatermarkAreCompared) {
+  ASSERT_NO_FATAL_FAILURE(let_kafka_reuse_an_epoch());
+  cluster_->stop_broker(kKafka);
+  // After a crash, the checkpoint of the high watermark lags in the same way.
+  ASSERT_TRUE(
+      std::filesystem::remove(cluster_->data_directory(kKafka) + "/replication-offset-checkpoint"));
+  run_tool({"recover-metadata", "--config", cluster_->properties_file(kKafka), "--execute"});
+  for (const int id : {kAhead, kStale, kKafka}) start(id);
+  ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
+    return cluster_->explanation().find("offset 50 differs") != std::string::npos;
+  })) << cluster_->explanation();
+}
+
 TEST_F(MixedRestoreTest, KafkasLogIsReplacedIfQuokkaTookItOverBeforeTheRestoreWasNoticed) {
   ASSERT_NO_FATAL_FAILURE(let_kafka_reuse_an_epoch());
   cluster_->stop_broker(kKafka);

@@ -13,11 +13,6 @@
 #include "protocol/wire/reader.h"
 
 namespace quokka {
-namespace {
-
-constexpr int64_t kLatestOffset = -1, kEarliestOffset = -2;
-
-}  // namespace
 
 LogProber::LogProber(Loop& loop, Peers& peers, BrokerId broker, Callbacks callbacks)
     : peers_(peers), broker_(broker), callbacks_(std::move(callbacks)), scope_(loop) {}
@@ -57,7 +52,7 @@ void LogProber::send_next() {
   using Step = LogProbe::Step;
   const Step step = probes_.begin()->second.step();
   for (const auto& [tp, probe] : probes_) asked_[tp] = ErrorCode::UNKNOWN_SERVER_ERROR;
-  const int64_t timestamp = step == Step::log_end ? kLatestOffset : kEarliestOffset;
+  const int64_t timestamp = step == Step::log_end ? kProbeLatestOffset : kProbeEarliestOffset;
   peers_.send(broker_, step == Step::epochs ? fetch() : list_offsets(timestamp),
               scope_.bind([this, step](Bytes body) {
                 step == Step::epochs ? on_fetch(body) : on_list_offsets(body);

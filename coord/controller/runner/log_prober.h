@@ -15,6 +15,7 @@ namespace quokka {
 inline constexpr BrokerId kDebuggingReplica{-2};
 // Every Kafka release that can share a cluster with Quokka has these versions.
 inline constexpr int16_t kProbeListOffsetsVersion = 5, kProbeFetchVersion = 12;
+inline constexpr int64_t kProbeLatestOffset = -1, kProbeEarliestOffset = -2;
 
 // Each request serves a batch of partitions, and travels in the queue of control
 // requests. The controller's shell owns one for each registration of a Kafka broker, and calls it

@@ -12,8 +12,8 @@
 
 namespace quokka {
 
-// Each request reads one batch, and travels in the queue of control requests. The controller's
-// shell owns one comparer for each term, and calls it on its loop.
+// The reads travel in the queue of control requests. The controller's shell owns one comparer for
+// each term, and calls it on its loop.
 class RecordComparer {
  public:
   using Results = std::map<TopicPartition, RecordResult>;
@@ -37,6 +37,9 @@ class RecordComparer {
  private:
   // The limit is low because LeaderAndIsr requests share a queue with the comparisons' reads.
   static constexpr size_t kRunningMax = 8;
+  // A comparison is long once it has read this much. Long ones leave room for the short ones.
+  static constexpr size_t kShortBytesMax = size_t{32} << 20, kLongRunningMax = 4;
+  static constexpr int kRepeatsMax = 5;  // of one read
   // The elections of these partitions share their writes to ZooKeeper.
   static constexpr size_t kResultsMax = 500;
   static constexpr Duration kRetryPause = Duration::seconds(5);
@@ -45,24 +48,34 @@ class RecordComparer {
   // A pending unclean election would replace whole logs because of a result with failed reads.
   static constexpr Duration kFailureWithheldFor = Duration::seconds(40);
 
+  using Read = RecordComparison::Read;
   struct Running {
-    Running(Loop& loop, const RecordQuery& query) : comparison(query), read(loop) {}
-    RecordComparison comparison;
+    explicit Running(Loop& loop) : read(loop) {}
     Scope read;  // the response and the timeout of the read in flight
+    bool is_long = false;
+    int repeats = 0;
   };
 
+  size_t long_running() const;
+  bool drop_if_withdrawn(const TopicPartition& tp);
+  void begin_first_of(std::set<TopicPartition>& waiting);
   void advance(const TopicPartition& tp);
-  void on_read(const TopicPartition& tp, const RecordComparison::Read& read,
-               Result<RecordComparison::Sample> sample);
+  void finish(const TopicPartition& tp, bool has_failed);
+  void send(const TopicPartition& tp, const Read& read, ControlRequest request);
+  Status on_fetched(const TopicPartition& tp, const Read& read, Bytes body);
+  Status on_log_start(const TopicPartition& tp, const Read& read, Bytes body);
+  void on_read(const TopicPartition& tp, const Read& read, const Status& status);
 
   Loop& loop_;
   Peers& peers_;
   Callbacks callbacks_;
-  std::set<TopicPartition> requested_, failed_;
+  std::set<TopicPartition> requested_, postponed_, failed_;
+  std::map<TopicPartition, RecordComparison> comparisons_;  // also the postponed and failed ones
   std::map<TopicPartition, Running> running_;
   std::map<BrokerId, MonoTime> silent_until_;
   std::map<TopicPartition, MonoTime> failing_since_;
   Results results_;
+  DecompressionScratch scratch_;
   Scope scope_;
   Scope::Timer retry_{scope_};
 };

@@ -11,6 +11,7 @@
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/records/batch_builder.h"
+#include "protocol/records/control_record.h"
 #include "protocol/wire/reader.h"
 
 namespace quokka::record_comparer_test {
@@ -23,13 +24,14 @@ struct FakeReplica {
     LeaderEpoch epoch;
     int64_t timestamp_ms;
     std::string value;
+    std::string key = "k";
   };
 
-  void append(int32_t epoch, int64_t count, const std::string& value, int64_t delay_ms = 0) {
+  void append(int32_t epoch, int64_t count, const std::string& value) {
     if (log.last_epoch.value != epoch) log.epochs[log.end] = LeaderEpoch(epoch);
     if (count > 0) log.last_epoch = LeaderEpoch(epoch);
     for (; count > 0; --count, ++log.end.value)
-      records[log.end] = {LeaderEpoch(epoch), log.end.value + delay_ms, value};
+      records[log.end] = {LeaderEpoch(epoch), log.end.value, value};
     log.high_watermark = log.end;
   }
   void compact(int64_t first, int64_t end) {
@@ -38,11 +40,12 @@ struct FakeReplica {
   std::vector<uint8_t> batch_at(Offset offset) const {
     const auto base = [](Offset of) { return Offset(of.value - of.value % kBatchRecords); };
     auto at = records.lower_bound(base(offset));
-    if (at == records.end() || (log.is_probed && at->first >= log.high_watermark)) return {};
+    if (at == records.end()) return {};
     const Offset first = base(at->first);
     BatchBuilder builder({first, at->second.epoch, {codec}});
     for (; at != records.end() && base(at->first) == first; ++at)
-      builder.add_at(at->first, at->second.timestamp_ms, std::nullopt, bytes_of(at->second.value));
+      builder.add_at(at->first, at->second.timestamp_ms, bytes_of(at->second.key),
+                     bytes_of(at->second.value));
     builder.set_last_offset(Offset(first.value + kBatchRecords - 1));
     return builder.build();
   }
@@ -51,6 +54,7 @@ struct FakeReplica {
   std::map<Offset, Record> records;
   CompressionCodec codec = CompressionCodec::NONE;
   ErrorCode error = ErrorCode::NONE;
+  Offset deleted_below, local_start;  // The replica has reported neither.
   bool is_silent = false;
 };
 
@@ -63,7 +67,7 @@ class RecordComparerTest : public ::testing::Test, public Peers {
     const FakeReplica& replica = to.value == 1 ? quokka_ : kafka_;
     if (replica.is_silent) return;
     const bool is_fetch = request.api_key == static_cast<int16_t>(ApiKey::FETCH);
-    loop_.post([body = is_fetch ? fetch(replica, request) : search(replica, request),
+    loop_.post([body = is_fetch ? fetch(replica, request) : log_start(replica, request),
                 answered = std::move(answered)]() mutable { answered(bytes_of(body)); });
   }
 
@@ -80,26 +84,27 @@ class RecordComparerTest : public ::testing::Test, public Peers {
     using Topic = FetchResponse::FetchableTopicResponse;
     Arena arena = Arena::for_frame(bytes.head.size());
     const auto request = decode<FetchRequest>(bytes_of(bytes.head), bytes.version, arena);
-    const auto batch = replica.batch_at(request->topics[0].partitions[0].fetch_offset);
+    const Offset offset = request->topics[0].partitions[0].fetch_offset;
+    const ReplicaLog& log = replica.log;
+    const bool reads_to_end =
+        log.is_probed ? request->replica_id.value == -3 : log.start.value >= 0;
+    std::vector<uint8_t> batch;
+    if (reads_to_end || offset < log.high_watermark) batch = replica.batch_at(offset);
     Topic::PartitionData partition;
-    partition.error_code = replica.error;
+    partition.error_code =
+        offset < replica.deleted_below ? ErrorCode::OFFSET_OUT_OF_RANGE : replica.error;
+    partition.high_watermark = log.high_watermark;
+    partition.log_start_offset = replica.local_start;
     partition.records.bytes = Bytes(batch);
     Topic topic{"t", {}, {&partition, 1}};
     FetchResponse response;
     response.responses = {&topic, 1};
     return control_request(response, bytes.version).head;
   }
-  static std::string search(const FakeReplica& replica, const ControlRequest& bytes) {
+  static std::string log_start(const FakeReplica& replica, const ControlRequest& bytes) {
     using Topic = ListOffsetsResponse::ListOffsetsTopicResponse;
-    Arena arena = Arena::for_frame(bytes.head.size());
-    const auto request = decode<ListOffsetsRequest>(bytes_of(bytes.head), bytes.version, arena);
     Topic::ListOffsetsPartitionResponse partition;
-    for (const auto& [offset, record] : replica.records) {
-      if (record.timestamp_ms < request->topics[0].partitions[0].timestamp) continue;
-      partition.offset = offset;
-      partition.timestamp = record.timestamp_ms;
-      break;
-    }
+    partition.offset = replica.deleted_below;
     Topic topic{"t", {&partition, 1}};
     return control_request(ListOffsetsResponse{0, {&topic, 1}}, bytes.version).head;
   }
@@ -136,7 +141,7 @@ TEST_F(RecordComparerTest, FindsAReusedEpochEvenBelowRecordsThatWereCopiedSince)
   quokka_.append(1, 50, "lost");
   kafka_.append(1, 20, "new");
   EXPECT_EQ(compare(), "differ at 50");
-  EXPECT_EQ(compare(false), "differ at 50");
+  EXPECT_EQ(compare(false), "differ at 69");
   kafka_.append(1, 30, "lost");
   for (FakeReplica* each : {&quokka_, &kafka_}) each->append(2, 10, "later");
   EXPECT_EQ(compare(), "differ at 50");
@@ -145,7 +150,7 @@ TEST_F(RecordComparerTest, FindsAReusedEpochEvenBelowRecordsThatWereCopiedSince)
 TEST_F(RecordComparerTest, FindsADivergenceInTheMiddleOfAnEpoch) {
   quokka_.append(0, 50, "lost");
   kafka_.append(0, 20, "new");
-  EXPECT_EQ(compare(), "differ at 69");
+  EXPECT_EQ(compare(), "differ at 50");
 }
 
 TEST_F(RecordComparerTest, AnEpochAtOtherOffsetsIsAMismatchOnlyIfItHasRecords) {
@@ -154,7 +159,7 @@ TEST_F(RecordComparerTest, AnEpochAtOtherOffsetsIsAMismatchOnlyIfItHasRecords) {
   kafka_.append(1, 0, "");
   EXPECT_EQ(compare(), "equal");
   kafka_.append(1, 5, "new");
-  EXPECT_EQ(compare(), "unknown");
+  EXPECT_EQ(compare(), "differ at 50");
 }
 
 TEST_F(RecordComparerTest, RandomCompactionNeitherCausesNorHidesADifference) {
@@ -167,7 +172,9 @@ TEST_F(RecordComparerTest, RandomCompactionNeitherCausesNorHidesADifference) {
     kafka_.append(1, 100, differs ? "new" : "lost");
     kafka_.codec = CompressionCodec::LZ4;
     for (FakeReplica* each : {&quokka_, &kafka_})
-      std::erase_if(each->records, [&](const auto&) { return random() % 2 == 0; });
+      std::erase_if(each->records, [&](const auto& record) {
+        return record.first.next() < each->log.end && random() % 2 == 0;
+      });
     EXPECT_EQ(compare().substr(0, 6), differs ? "differ" : "equal");
   }
 }
@@ -184,25 +191,69 @@ TEST_F(RecordComparerTest, MissingEvidenceCountsOnlyInAMixedCluster) {
   EXPECT_EQ(compare(), "equal") << "the shorter log has no records to lose";
 }
 
-TEST_F(RecordComparerTest, TimestampsDecideAboveTheHighWatermarkOfKafka) {
-  for (const int64_t delay_ms : {0, 1000}) {
+TEST_F(RecordComparerTest, FindsOneDifferentRecordAtAnyOffset) {
+  for (int64_t offset = 0; offset < 110; ++offset) {
     reset();
-    quokka_.append(1, 50, "record");
-    kafka_.append(1, 20, "record", delay_ms);
-    kafka_.log.high_watermark = Offset(50);
-    const std::string expected = delay_ms == 0 ? "equal" : "unknown";
-    EXPECT_EQ(compare(), expected);
-    kafka_.log.epochs.clear();
-    EXPECT_EQ(compare(), expected) << "release 0.4.0 reports no epochs";
-    quokka_.log = kafka_.log;
-    EXPECT_EQ(compare(), expected) << "neither replica returns these records";
+    for (int32_t epoch = 1; epoch <= 6; ++epoch)
+      for (FakeReplica* each : {&quokka_, &kafka_}) each->append(epoch, 10, "replayed");
+    kafka_.log.high_watermark = Offset(80);
+    ASSERT_EQ(compare(), "equal");
+    kafka_.records.at(Offset(offset)).value = "new";
+    ASSERT_EQ(compare(), "differ at " + std::to_string(offset));
   }
 }
 
-TEST_F(RecordComparerTest, BackdatedRecordsAboveTheHighWatermarkCannotBeCompared) {
-  quokka_.append(0, 10, "lost", -10);
-  kafka_.append(0, 10, "new", -11);
-  kafka_.log.high_watermark = Offset(50);
+TEST_F(RecordComparerTest, ARecordThatOneLogLacksNeedsALaterRecordWithItsKey) {
+  kafka_.records.at(Offset(20)).key = "new";
+  quokka_.compact(10, 30);
+  quokka_.append(0, 20, "later");
+  EXPECT_EQ(compare(), "unknown");
+  quokka_.records.at(Offset(69)).key = "new";
+  EXPECT_EQ(compare(), "equal");
+}
+
+TEST(UnmatchedRecordsTest, AbortedRecordsNeitherReplaceOthersNorNeedASuccessor) {
+  BatchBuilder builder({Offset(0), LeaderEpoch(0), {}, ProducerId(7), ProducerEpoch(0), 0, true});
+  builder.add_at(Offset(0), 0, std::nullopt, std::nullopt);
+  const std::vector<uint8_t> batch = builder.build();
+  UnmatchedRecords records;
+  const auto end = [&](ControlRecordType type) {
+    const auto marker = write_end_transaction_marker(ProducerId(7), ProducerEpoch(0), {type}, 0);
+    records.on_record(BatchView(marker), 2, false, true);
+  };
+  records.on_record(BatchView(batch), 1, false, true);
+  end(ControlRecordType::COMMIT);
+  for (const ControlRecordType type : {ControlRecordType::ABORT, ControlRecordType::COMMIT}) {
+    records.on_record(BatchView(batch), 1, false, false);
+    EXPECT_FALSE(records.empty());
+    end(type);
+  }
+  EXPECT_TRUE(records.empty());
+  for (const ControlRecordType type : {ControlRecordType::ABORT, ControlRecordType::COMMIT}) {
+    records.on_record(BatchView(batch), 1, false, true);
+    end(type);
+    EXPECT_EQ(records.empty(), type == ControlRecordType::ABORT);
+  }
+}
+
+TEST_F(RecordComparerTest, SkipsDeletedRecordsAndThoseThatBothReadFromTheObjectStore) {
+  kafka_.records.at(Offset(20)).value = "new";
+  kafka_.deleted_below = Offset(20);
+  quokka_.local_start = Offset(50);
+  EXPECT_EQ(compare(), "differ at 20");
+  kafka_.local_start = Offset(50);
+  EXPECT_EQ(compare(), "equal");
+}
+
+TEST_F(RecordComparerTest, LargeLogsWaitForTheirTurnAndAreReadOnce) {
+  for (FakeReplica* each : {&quokka_, &kafka_}) each->append(0, 100, std::string(200'000, 'v'));
+  EXPECT_EQ(compare(true, 6), "equal");
+  EXPECT_LE(requests_, 6 * 62);
+  EXPECT_EQ(results_.back().rbegin()->first.partition.value, 5);
+}
+
+TEST_F(RecordComparerTest, AnEarlierReleaseHidesTheRecordsAboveItsHighWatermark) {
+  kafka_.log = {{}, LeaderEpoch(0), Offset(50), Offset(45)};
   EXPECT_EQ(compare(), "unknown");
 }
 
@@ -212,7 +263,7 @@ TEST_F(RecordComparerTest, AnEarlierReleaseReportsNoEpochs) {
   EXPECT_EQ(compare(), "equal");
   kafka_.append(1, 10, "new");
   kafka_.log.epochs.clear();
-  EXPECT_EQ(compare(), "differ at 59");
+  EXPECT_EQ(compare(), "differ at 50");
 }
 
 TEST_F(RecordComparerTest, OnlyAFailedReadIsRepeated) {

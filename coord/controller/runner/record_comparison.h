@@ -1,68 +1,59 @@
-// Compares samples of the records of a partition's replicas, one read at a time. PURE.
+// Compares the records of a partition's replicas, one read at a time. PURE.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "coord/controller/record_mismatches.h"
+#include "coord/controller/runner/log_pair.h"
 
 namespace quokka {
 
-// Logs that have diverged differ in their last common offset, unless one has since copied the
-// other's later records. They then still differ where the reused leader epoch begins. Compaction
-// rewrites batches, so single records are compared. RecordComparer owns the comparisons.
+// All pairs of logs advance together, so that each log is read once. RecordComparer owns the
+// comparisons.
 class RecordComparison {
  public:
-  // Asks for the batch at `offset`, or else for the first record at or after `timestamp_ms`.
+  // Asks for the batches from `offset` on.
   struct Read {
     BrokerId broker;
-    Offset offset{};
-    int64_t timestamp_ms = -1;
-    auto operator<=>(const Read&) const = default;
-  };
-  struct Record {
-    int64_t timestamp_ms = -1;
-    uint32_t digest = 0;  // A search by timestamp does not return it.
-    bool operator==(const Record&) const = default;
-  };
-  struct Sample {
-    std::map<Offset, Record> records{};  // all records from the requested offset up to `end`
-    Offset end{};                        // -1 if the read has failed
-    LeaderEpoch epoch{};
+    Offset offset;
   };
 
-  explicit RecordComparison(RecordQuery query);
+  explicit RecordComparison(const RecordQuery& query);
 
-  // Returns the read that on_sample() must follow, or nullopt if the result is complete.
-  std::optional<Read> advance();
-  void on_sample(const Read& read, Sample sample) { samples_[read] = std::move(sample); }
+  // Returns the read that one of the next three methods must follow, or nullopt at the end.
+  std::optional<Read> advance(DecompressionScratch& scratch);
+  // If `batches` is empty, the broker will never return these records.
+  void on_batches(const Read& read, Bytes batches, Offset local_start);
+  void on_log_start(const Read& read, Offset start) { sources_[read.broker].start = start; }
+  void on_failure(const Read& read) { sources_[read.broker].has_failed = true; }
+  // Frees the buffers and forgets the failures. advance() goes on with the unfinished pairs.
+  void pause();
 
-  const RecordQuery& query() const { return query_; }
-  const RecordMismatches& mismatches() const { return mismatches_; }
-  // True if another attempt may find fewer mismatches.
-  bool may_improve() const;
+  uint64_t serial() const { return serial_; }
+  size_t bytes_read() const { return bytes_read_; }
+  RecordMismatches mismatches() const;
+  bool is_complete() const;
 
  private:
-  using Pair = std::pair<BrokerId, BrokerId>;
-  struct Finding {
-    bool is_equal = false;
-    Offset differs_at{};
+  struct Source {
+    Offset start, local_start;
+    Offset unreadable_from{INT64_MAX};
+    bool has_failed = false;
+    Offset read_from;
+    std::vector<uint8_t> bytes;
+    std::vector<BatchView> batches;  // They point into `bytes`.
   };
 
-  // These methods set `missing_` if they lack a sample. Their result is then meaningless.
-  Finding compare_logs(Pair pair);
-  Finding compare_first_common(Pair pair, Offset first, Offset end);
-  bool has_equal_timestamp(Pair pair, Offset first, Offset end);
-  const Sample* sample(const Read& read);
+  LogPair* next_pair();
 
-  RecordQuery query_;
-  std::vector<Pair> pairs_;  // the ones that remain
-  std::map<Read, Sample> samples_;
-  std::optional<Read> missing_;
-  RecordMismatches mismatches_;
+  uint64_t serial_;
+  std::vector<LogPair> pairs_;
+  std::map<BrokerId, Source> sources_;
+  size_t bytes_read_ = 0;
 };
 
 }  // namespace quokka
