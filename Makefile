@@ -30,6 +30,7 @@
 ##   mixed-test            clusters with Apache Kafka; needs Maven
 ##   short-mixed-test      a few of those, with any VARIANT
 ##   queue-test            the clients and tools of Kafka 4
+##   transaction-test      transactions and late requests of seven clients
 ##   s3-test               tiered storage on SeaweedFS
 ##   real-stores-test      tiered storage on MinIO and Ceph
 ##   scale-test            300 brokers with 60,000 partitions
@@ -211,7 +212,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: help upgrade-test runbook-test s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: help upgrade-test runbook-test s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test transaction-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 # The built-in rules would be tried on every header.
 .SUFFIXES:
 .DELETE_ON_ERROR:
@@ -452,6 +453,8 @@ scale-test:
 # The clients and tools of Kafka 4, which the script installs below build/.
 queue-test: all
 	@integration-tests/queues/real-clients.sh $(OUT)
+transaction-test: all
+	@integration-tests/transactions/real-clients.sh $(OUT)
 # The integration tests that use SeaweedFS, which `check.sh --extras` installs.
 s3-test: $(OUT)/integration-tests/tiering/integration-tests all
 	@GTEST_FILTER='*S3*:RemoteRestore.*' scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $<

@@ -1,4 +1,4 @@
-"""A cluster of one ZooKeeper server and three brokers on free loopback ports."""
+"""A cluster of one ZooKeeper server and its brokers on free loopback ports."""
 
 import socket
 import subprocess
@@ -34,11 +34,13 @@ def free_ports(count: int) -> list[int]:
 
 
 class Brokers:
-    def __init__(self, programs: Path, directory: Path, config: dict[str, object]) -> None:
+    def __init__(
+        self, programs: Path, directory: Path, config: dict[str, object], count: int = 3
+    ) -> None:
         self.programs, self.directory, self.config = programs, directory, config
-        self.zookeeper_port, *ports = free_ports(7)
-        self.ports = dict(enumerate(ports[:3], 1))
-        self.admin_ports = dict(enumerate(ports[3:], 1))
+        self.zookeeper_port, *ports = free_ports(1 + 2 * count)
+        self.ports = dict(enumerate(ports[:count], 1))
+        self.admin_ports = dict(enumerate(ports[count:], 1))
         self.bootstrap = ",".join(f"127.0.0.1:{port}" for port in self.ports.values())
         self.running: dict[str, subprocess.Popen[bytes]] = {}
 

@@ -1,0 +1,39 @@
+// The driver for KafkaJS. ../driver.py describes its commands.
+const { Kafka } = require("kafkajs");
+
+const producers = {};
+const transactions = {};
+console.info = console.log = console.error; // Standard output is reserved for responses.
+
+async function run(key, command, number) {
+  const name = key.split("/")[0];
+  switch (command) {
+    case "init": // KafkaJS gets its producer id with the first transaction.
+      producers[key] = new Kafka({ clientId: name, brokers: [process.argv[3]] })
+        .producer({ transactionalId: name, idempotent: true, maxInFlightRequests: 1 });
+      return producers[key].connect();
+    case "begin":
+      transactions[key] = await producers[key].transaction();
+      return;
+    case "send":
+      return transactions[key].send({
+        topic: name,
+        messages: [0, 1].map((partition) => ({ partition, value: number })),
+      });
+    case "offsets":
+      return transactions[key].sendOffsets({
+        consumerGroupId: name,
+        topics: [{ topic: name, partitions: [{ partition: 0, offset: number }] }],
+      });
+    default:
+      return transactions[key][command]();
+  }
+}
+
+require("readline").createInterface({ input: process.stdin })
+  .on("close", () => process.exit())
+  .on("line", async (line) => {
+    const [key, command, number] = line.split(" ");
+    const response = await run(key, command, number).then(() => "ok", String);
+    process.stdout.write(`${key} ${response}\n`);
+  });

@@ -1,0 +1,260 @@
+"""Tests exactly-once delivery with real clients. real-clients.sh runs it.
+
+Transaction N of a scenario writes the record N to each partition, and sends the group offset N.
+"""
+
+import argparse
+import os
+import re
+import shutil
+import signal
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import ExitStack, closing
+from functools import partial
+from itertools import product
+from pathlib import Path
+
+from brokers import PATIENCE_S, Brokers, wait_until
+from confluent_kafka import OFFSET_BEGINNING, OFFSET_INVALID, Consumer, KafkaError, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec
+from driver import Driver, driver_commands
+from proxy import Hold, Proxy
+
+REQUEST_TIMEOUT_MS = 3000
+FAILOVER_REQUEST_TIMEOUT_MS = 15000
+HELD_APIS = {
+    "InitProducerId": 22,
+    "AddPartitionsToTxn": 24,
+    "AddOffsetsToTxn": 25,
+    "TxnOffsetCommit": 28,
+    "Produce": 0,
+    "EndTxn": 26,
+}
+SINGLE_BROKER_CONFIG = {
+    "default.replication.factor": 1,
+    "offsets.topic.num.partitions": 3,
+    "offsets.topic.replication.factor": 1,
+    "transaction.state.log.num.partitions": 3,
+    "transaction.state.log.replication.factor": 1,
+    "transaction.state.log.min.isr": 1,
+}
+FAILOVER_CONFIG = {"min.insync.replicas": 2, "quokka.failover.silence.ms": 3000}
+
+
+class Setup:
+    """A cluster and a driver, which `stack` stops. A single broker stands behind a proxy."""
+
+    def __init__(self, stack: ExitStack, brokers: Brokers, command: list[str]) -> None:
+        self.brokers = brokers
+        self.bootstrap, timeout_ms = f"127.0.0.1:{brokers.ports[1]}", FAILOVER_REQUEST_TIMEOUT_MS
+        if len(brokers.ports) == 1:
+            self.proxy = Proxy(brokers.ports[1])
+            self.bootstrap, timeout_ms = self.proxy.address, REQUEST_TIMEOUT_MS
+            brokers.config["advertised.listeners"] = f"PLAINTEXT://{self.bootstrap}"
+        stack.callback(brokers.stop)
+        brokers.start()
+        command = [*command, self.bootstrap, str(timeout_ms)]
+        self.driver = Driver(command, brokers.directory / "driver.log")
+        stack.callback(self.driver.close)
+        self.config = {"bootstrap.servers": self.bootstrap, "log_level": 0}
+        self.admin = AdminClient(self.config)
+        # An admin client has no close(), and reconnects as long as it exists.
+        stack.callback(delattr, self, "admin")
+
+
+class Scenario:
+    """A topic with its producer and its group, and the records that should be committed."""
+
+    def __init__(self, setup: Setup, name: str, replicas: list[list[int]]) -> None:
+        self.setup, self.name, self.partitions = setup, name, range(len(replicas))
+        self.producer = f"{name}/1"
+        self.committed: list[int] = []
+        topic = NewTopic(name, len(replicas), replica_assignment=replicas)
+        setup.admin.create_topics([topic])[name].result(PATIENCE_S)
+
+    def run(self, commands: str, number: int = 0) -> None:
+        self.setup.driver.run(self.producer, commands, number)
+
+    def start(self) -> None:
+        # This waits for the group coordinator to load, which KafkaJS does not do.
+        self.check_offset()
+        self.run("init")
+
+    def end(self, outcome: str, number: int) -> None:
+        self.run(outcome, number)
+        if outcome == "commit":
+            self.committed.append(number)
+        self.check_records()
+        self.check_offset()
+
+    def check_offset(self) -> None:
+        with self.consumer() as consumer:
+            # With read_committed, this waits until no offset is pending.
+            [stored] = consumer.committed([TopicPartition(self.name, 0)], PATIENCE_S)
+        assert not stored.error, stored.error
+        expected = max(self.committed, default=OFFSET_INVALID)
+        assert stored.offset == expected, f"The group's offset is {stored.offset}, not {expected}"
+
+    def transact(self, outcome: str, number: int) -> None:
+        self.run("begin send offsets", number)
+        self.end(outcome, number)
+
+    def consumer(self) -> closing[Consumer]:
+        config = {
+            "group.id": self.name,
+            "isolation.level": "read_committed",
+            "enable.auto.commit": False,
+            "enable.partition.eof": True,
+            "fetch.wait.max.ms": 50,
+        }
+        return closing(Consumer(self.setup.config | config))
+
+    def check_records(self) -> None:
+        for index in self.partitions:
+            with self.consumer() as consumer:
+                seen = self.read(consumer, TopicPartition(self.name, index, OFFSET_BEGINNING))
+            assert seen == self.committed, f"Partition {index} has {seen}, not {self.committed}"
+
+    def read(self, consumer: Consumer, partition: TopicPartition) -> list[int]:
+        """Reads up to the high watermark, so that a hanging transaction is a failure."""
+        [latest] = self.setup.admin.list_offsets({partition: OffsetSpec.latest()}).values()
+        end, seen = latest.result(PATIENCE_S).offset, []
+        consumer.assign([partition])
+        while (message := consumer.poll(PATIENCE_S)) is not None:
+            if not message.error():
+                seen.append(int(message.value()))
+            elif message.error().code() != KafkaError._PARTITION_EOF:
+                raise AssertionError(message.error())
+            elif message.offset() >= end:
+                return seen
+        raise AssertionError(f"The last stable offset stays below {end}")
+
+
+def test_late_request(scenario: Scenario, api: str, outcomes: list[str], closes: bool) -> None:
+    """A request of the first transaction arrives during the second (KAFKA-17754)."""
+    hold = scenario.setup.proxy.holds[scenario.name] = Hold(HELD_APIS[api])
+    scenario.start()
+    scenario.transact(outcomes[0], 1)
+    scenario.run("begin send offsets", 2)
+    hold.release(closes)
+    scenario.end(outcomes[1], 2)
+    scenario.transact("commit", 3)
+
+
+def test_outcomes(scenario: Scenario) -> None:
+    scenario.start()
+    for number, outcome in enumerate(["abort", "commit", "commit", "abort", "abort"], 1):
+        scenario.transact(outcome, number)
+    # Without a check in between, the next transaction begins while the markers are in flight.
+    scenario.run("begin send abort", 6)
+    scenario.run("begin send commit", 7)
+    scenario.committed.append(7)
+    scenario.transact("commit", 8)
+
+
+def test_fencing(scenario: Scenario) -> None:
+    scenario.start()
+    scenario.transact("commit", 1)
+    scenario.run("begin send offsets", 2)
+    fenced, scenario.producer = scenario.producer, f"{scenario.name}/2"
+    scenario.run("init begin send offsets", 3)
+    response = scenario.setup.driver.attempt(fenced, "commit")
+    assert re.search("(?i)fence|epoch", response), f"The fenced commit returns: {response}"
+    scenario.end("abort", 3)
+    scenario.transact("commit", 4)
+
+
+def freeze(pid: int) -> None:
+    os.kill(pid, signal.SIGSTOP)
+    # The threads go on for a moment after the signal was sent.
+    os.waitpid(pid, os.WUNTRACED)
+
+
+def test_failover(scenario: Scenario) -> None:
+    """The producer retries batches that are no longer among the last five of the new leader."""
+    brokers = scenario.setup.brokers
+    slow_follower, leader = brokers.running["broker-1"], brokers.running["broker-2"]
+    segment = brokers.directory / f"broker-3/{scenario.name}-0/{0:020}.log"
+    # The numbers are long enough to be found in the segment.
+    scenario.committed = numbers = list(range(1000000, 1000100))
+    scenario.run("idempotent send", numbers[0])
+    retry_time = time.monotonic() + FAILOVER_REQUEST_TIMEOUT_MS / 1000
+    freeze(slow_follower.pid)
+    for number in numbers[1:6]:
+        scenario.run("enqueue", number)
+        wait_until(lambda n=number: b"%d" % n in segment.read_bytes(), "broker 3 to replicate")
+    freeze(leader.pid)
+    slow_follower.send_signal(signal.SIGCONT)
+    for number in numbers[6:]:
+        scenario.run("send", number)
+    assert time.monotonic() < retry_time, "The later batches have not overtaken the retries"
+    scenario.run("flush")
+    assert time.monotonic() > retry_time, "The first batches have not timed out"
+    brokers.kill_broker(2)
+    scenario.check_records()
+
+
+Tests = dict[str, Callable[[Scenario], None]]
+
+
+def list_tests(client: str, broker_count: int) -> Tests:
+    if broker_count == 3:
+        return {f"{client}.failover": test_failover} if client.startswith("java") else {}
+    tests: Tests = {f"{client}.outcomes": test_outcomes, f"{client}.fencing": test_fencing}
+    if client in ("librdkafka", "java39", "java44", "franz-go"):
+        orders = ("commit-abort", "abort-commit")
+        for api, order, connection in product(HELD_APIS, orders, ("closed", "open")):
+            tests[f"{client}.late.{api}.{order}.{connection}"] = partial(
+                test_late_request, api=api, outcomes=order.split("-"), closes=connection == "closed"
+            )
+    return tests
+
+
+def run_concurrently(tests: Tests, brokers: Brokers, command: list[str]) -> list[bool]:
+    def report(name: str, result: Future[None]) -> bool:
+        failure = result.exception()
+        print(f"{name} failed: {failure}" if failure else f"{name} passed", flush=True)
+        return not failure
+
+    replicas = [[1], [1]] if len(brokers.ports) == 1 else [[2, 3, 1]]
+    with ThreadPoolExecutor(len(tests)) as pool, ExitStack() as stack:
+        setup = Setup(stack, brokers, command)
+        results = {
+            name: pool.submit(test, Scenario(setup, name, replicas)) for name, test in tests.items()
+        }
+        return [report(name, result) for name, result in results.items()]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("programs", type=Path)
+    parser.add_argument("clients", type=Path)
+    parser.add_argument("tests", nargs="*", default=[""])
+    options = parser.parse_args()
+    verdicts: list[bool] = []
+    for count, config in ((1, SINGLE_BROKER_CONFIG), (3, FAILOVER_CONFIG)):
+        for client, command in driver_commands(options.clients).items():
+            tests = list_tests(client, count)
+            tests = {name: tests[name] for name in tests for part in options.tests if part in name}
+            if not tests:
+                continue
+            directory = Path(tempfile.mkdtemp(prefix=f"quokka-transactions-{client}-"))
+            brokers = Brokers(options.programs, directory, dict(config), count)
+            passed = run_concurrently(tests, brokers, [*command, client])
+            verdicts += passed
+            if all(passed):
+                shutil.rmtree(directory)
+            else:
+                print(f"The logs are in {directory}", file=sys.stderr)
+    if not verdicts:
+        parser.error(f"no test has {' or '.join(options.tests)} in its name")
+    print(f"{verdicts.count(True)} passed, {verdicts.count(False)} failed")
+    return 0 if all(verdicts) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
