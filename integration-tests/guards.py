@@ -175,7 +175,12 @@ UNIT = [
     ("H50 d", "broker/producer", "ProducerStates.H50Coordinators*"),
     ("H50 e", "broker/producer", "ProducerStates.H50AnOpen*"),
     ("H50 f", "broker/handlers", "TransactionHandlersTest.H50*"),
-    ("A10", "broker/txn", "TransactionCore.A10*"),
+    ("A10", "broker/txn", "CoordinatorFenceTest.A10*"),
+    ("A10 marker", "broker/producer", "LeaderFenceTest.A10*"),
+    ("A10 records", "broker/producer", "LeaderFenceTest.A10*"),
+    ("A10 digest", "broker/producer", "ProducerStates.A10*"),
+    ("A10 others", "broker/handlers", "LateRequestsTest.A10*"),
+    ("H43 older", "broker/producer", "ProducerStates.H43*"),
     ("A10 peer", "broker/net", "Connection.A10*"),
     ("A10 request", "broker/net", "RequestHead.A10*"),
     ("H52", "broker/replica", "PartitionTest.H52*"),
@@ -337,5 +342,5 @@ UNIT = [
 # Those that the simulation finds. Several guards of one entry are off at once.
 SIMULATION = [
     "H1", "H3", "H4 a,H4 b", "H8 a", "H9", "H10", "H11 a", "H32 a", "H43 a", "H57 a", "H58 a", "H66 a", "A7 a", "A7 c", "A9",
-    "aborted after a start", "H55 b", "durable leader", "E1", "E4", "E5", "W1", "W3", "W4",
+    "aborted after a start", "H55 b", "durable leader", "E1", "E4", "E5", "W1", "W3", "W4", "A10", "A10 marker", "H43 older",
 ]

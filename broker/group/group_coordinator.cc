@@ -146,11 +146,11 @@ void GroupCoordinator::commit(OffsetCommit commit, Function<void(std::vector<Err
       [count](ErrorCode error, auto answer) { answer(std::vector<ErrorCode>(count, error)); });
 }
 
-void GroupCoordinator::write_marker(PartitionIndex partition, ProducerId producer, ProducerEpoch epoch, EndTransactionMarker marker,
+void GroupCoordinator::write_marker(PartitionIndex partition, ProducerId producer, ProducerEpoch epoch, EndTransactionMarker marker, TransactionGuard guard,
                                     Function<void(ErrorCode)> done) {
   shards_.with_shard(
       partition, std::move(done),
-      [producer, epoch, marker](GroupShard& shard, auto answer) { shard.journal().append_marker(producer, epoch, marker, std::move(answer)); },
+      [=](GroupShard& shard, auto answer) { shard.journal().append_marker(producer, epoch, marker, std::move(answer), guard); },
       [](ErrorCode, auto answer) { answer(ErrorCode::NOT_LEADER_OR_FOLLOWER); });
 }
 

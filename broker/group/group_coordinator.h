@@ -69,7 +69,8 @@ class GroupCoordinator {
   void describe_consumer_group(std::string group, Function<void(GroupShard::Described)> done);
   void commit(OffsetCommit commit, Function<void(std::vector<ErrorCode>)> done);
   // Ends a transaction in this partition of __consumer_offsets. NOT_LEADER_OR_FOLLOWER if this broker does not coordinate it.
-  void write_marker(PartitionIndex partition, ProducerId producer, ProducerEpoch epoch, EndTransactionMarker marker, Function<void(ErrorCode)> done);
+  void write_marker(PartitionIndex partition, ProducerId producer, ProducerEpoch epoch, EndTransactionMarker marker, TransactionGuard guard,
+                    Function<void(ErrorCode)> done);
   void fetch_offsets(OffsetsWanted wanted, Function<void(GroupShard::Fetched)> done);
   void describe(std::string group, Function<void(Result<GroupDescription>)> done);
   // All groups that this broker coordinates. COORDINATOR_LOAD_IN_PROGRESS if a shard is being loaded.

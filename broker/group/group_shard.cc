@@ -283,7 +283,7 @@ void GroupShard::append(const GroupWrite& write, Journal::Done done) {
   if (write.transaction) {
     terms.transaction = write.transaction->producer;
     terms.producer_epoch = write.transaction->epoch;
-    terms.guard = {write.transaction->guard};
+    terms.guard = {write.transaction->guard, write.transaction->sender};
   }
   journal_.append(entries, terms, std::move(done));
 }

@@ -13,6 +13,7 @@
 #include "broker/queues/groups/share_values.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/sender.h"
 #include "protocol/base/time.h"
 
 namespace quokka {
@@ -158,6 +159,7 @@ struct OffsetTransaction {
   ProducerId producer;
   ProducerEpoch epoch;
   uint64_t guard = 0;  // TransactionGuard::number
+  Sender sender{};
 
   bool operator==(const OffsetTransaction&) const = default;
 };

@@ -10,6 +10,8 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/request/client_traits.h"
+#include "broker/request/late_reply.h"
 #include "broker/security/audited_changes.h"
 #include "broker/topics/topic_creation.h"
 #include "broker/txn/transaction_coordinator.h"
@@ -32,8 +34,8 @@ struct Parts {
 
 void answer(CallPtr call, ErrorCode error) {
   AddOffsetsToTxnResponse response;
-  response.error_code = fenced_error(error, call->version());
-  reply(std::move(call), response);
+  response.error_code = retriable_if_late(fenced_error(error, call->version()));
+  reply_and_close_if(error == kLateRequest, std::move(call), response);
 }
 
 // Who coordinates the transaction has the topic made if it is missing.
@@ -55,7 +57,8 @@ void handle(CallPtr call, Decoded<AddOffsetsToTxnRequest> decoded, ViewHolder& v
   const std::optional<PartitionIndex> partition = parts.groups.partition_of(request.group_id);
   if (!partition) return answer_without_topic(parts, std::move(call), std::string(request.transactional_id));
   const TopicPartition offsets{std::string(kGroupMetadataTopic), *partition};
-  parts.transactions.add_partitions(std::string(request.transactional_id), {request.producer_id, request.producer_epoch}, {offsets},
+  const Sender sender = sender_of(*call);
+  parts.transactions.add_partitions(std::string(request.transactional_id), {request.producer_id, request.producer_epoch}, {offsets}, sender,
                                     [call = std::move(call)](TransactionAnswer told) mutable { answer(std::move(call), told.error); });
 }
 

@@ -13,7 +13,9 @@
 
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/request/client_traits.h"
 #include "broker/request/gathering.h"
+#include "broker/request/late_reply.h"
 #include "broker/request/places.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "broker/txn/transaction_errors.h"
@@ -29,6 +31,7 @@ namespace {
 struct Parts {
   ViewHolder& view;
   TransactionCoordinator& transactions;
+  Sender sender;
 };
 
 using TopicAnswer = AddPartitionsToTxnResponse::AddPartitionsToTxnTopicResult;
@@ -60,13 +63,13 @@ void answer(Asked& asked) {
     auto& listed = topics.emplace_back();
     for (const std::string_view topic : each.topics) by_topic[topic];
     for (size_t i = 0; i < each.partitions.size(); ++i)
-      by_topic[each.partitions[i].first].push_back({each.partitions[i].second, fenced_error(each.errors[i], version)});
+      by_topic[each.partitions[i].first].push_back({each.partitions[i].second, retriable_if_late(fenced_error(each.errors[i], version))});
     for (const auto& [name, errors] : by_topic) listed.push_back({name, errors});
     results.push_back({each.id, listed});
   }
   if (version >= 4) response.results_by_transaction = results;
   else response.results_by_topic_v3_and_below = topics.front();
-  reply(std::move(asked.call), response);
+  reply_and_close_if(std::ranges::count(asked.transactions.front().errors, kLateRequest) > 0, std::move(asked.call), response);
 }
 
 using Told = Function<void(std::vector<ErrorCode>)>;  // of each partition
@@ -113,7 +116,7 @@ void ask(const Parts& parts, const Asked::Transaction& transaction, Transactiona
                                      });
   }
   const std::set<TopicPartition> partitions(named.begin(), named.end());
-  parts.transactions.add_partitions(id, producer, partitions,
+  parts.transactions.add_partitions(id, producer, partitions, parts.sender,
                                     [told = std::move(told), count = transaction.partitions.size()](TransactionAnswer answer) mutable {
                                       told(std::vector<ErrorCode>(count, answer.error));
                                     });
@@ -131,7 +134,7 @@ Asked::Transaction transaction_of(std::string_view id, const Topics& topics) {
 
 void handle(CallPtr call, Decoded<AddPartitionsToTxnRequest> decoded, ViewHolder& view, TransactionCoordinator& transactions,
             const Access& access) {
-  const Parts parts{view, transactions};
+  const Parts parts{view, transactions, call->version() < 4 ? sender_of(*call) : Sender()};
   const AddPartitionsToTxnRequest& request = decoded.request;
   const bool may_be_broker = call->version() < 4 || (call->peer().may_be_broker && access.allows_cluster());
   if (!may_be_broker || (call->version() >= 4 && request.transactions.empty())) {

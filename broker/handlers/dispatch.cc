@@ -51,6 +51,7 @@ Dispatch::Dispatch(Services& services) : services_(services), quotas_(services.g
 void Dispatch::on_call(CallPtr call) {
   const HandledApi* api = find_handled_api(call->api_key());
   if (const auto why = refusal(api, *call)) return call->close(*why);
+  if (!late_requests_.admit(*call)) return call->close(kRequestMayBeLate);
   if (quotas_.any()) return handle_with_quotas(*api, std::move(call));
   api->handle(services_, std::move(call));
 }

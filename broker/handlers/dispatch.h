@@ -3,6 +3,7 @@
 #pragma once
 
 #include "broker/handlers/handled_apis.h"
+#include "broker/handlers/late_requests.h"
 #include "broker/request/call.h"
 #include "broker/subsystem/services.h"
 
@@ -19,6 +20,7 @@ class Dispatch final : public CallHandler {
 
   Services& services_;
   ClientQuotas& quotas_;
+  LateRequests late_requests_;
 };
 
 }  // namespace quokka

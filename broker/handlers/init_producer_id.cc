@@ -9,6 +9,8 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/peers/producer_ids.h"
+#include "broker/request/client_traits.h"
+#include "broker/request/late_reply.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "protocol/messages/init_producer_id.h"
 
@@ -19,10 +21,10 @@ namespace {
 
 void answer(CallPtr call, ErrorCode error, TransactionalProducer producer) {
   InitProducerIdResponse response;
-  response.error_code = error == ErrorCode::PRODUCER_FENCED && call->version() < 4 ? ErrorCode::INVALID_PRODUCER_EPOCH : error;
+  response.error_code = error == ErrorCode::PRODUCER_FENCED && call->version() < 4 ? ErrorCode::INVALID_PRODUCER_EPOCH : retriable_if_late(error);
   response.producer_id = producer.id;
   response.producer_epoch = producer.epoch;
-  reply(std::move(call), response);
+  reply_and_close_if(error == kLateRequest, std::move(call), response);
 }
 
 void handle(CallPtr call, Decoded<InitProducerIdRequest> decoded, ProducerIds& producer_ids, TransactionCoordinator& transactions,
@@ -45,6 +47,7 @@ void handle(CallPtr call, Decoded<InitProducerIdRequest> decoded, ProducerIds& p
   }
   InitTransactions init;
   init.id = *request.transactional_id;
+  init.sender = sender_of(*call);
   init.timeout_ms = request.transaction_timeout_ms;
   if (request.producer_id != ProducerId(-1)) init.expected = TransactionalProducer{request.producer_id, request.producer_epoch};
   transactions.init(std::move(init),

@@ -28,6 +28,7 @@
 #include "broker/replica/append_queue.h"
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/client_traits.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/txn/transaction_verifier.h"
 #include "coord/view/cluster_view.h"
@@ -83,6 +84,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
     std::optional<std::string> message;
     std::vector<RecordError> record_errors;
     bool is_waiting = false;
+    bool may_be_stored = false;
     bool is_abandoned = false;  // rejected while its batch was still in the AppendQueue
     std::optional<ErrorCode> committed{};  // it may be reported before the append is
     std::optional<ErrorCode> twin_refused{};  // of other records for this partition, which the version does not allow
@@ -121,6 +123,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
       parts_.traffic.on_bytes_rejected(outcome.topic, outcome.records->size());
   }
   void on_committed(size_t index, ErrorCode error);
+  ErrorCode error_for_client(const Outcome& outcome) const;
   void answer();
   void send(ProduceResponse& response);
   // Takes the call out of call_. Returns nullptr if it has to live on in finished_call_.
@@ -408,8 +411,7 @@ void Produce::append(size_t index, const ClusterView& view) {
   if (first && !first->is_v2()) parts_.traffic.on_produce_converted(static_cast<uint64_t>(std::max(0, batch.view().records_count())));
 
   Partition::OnCommitted committed;
-  const bool for_sync = acks == 1;
-  if (for_sync) {
+  if (acks == 1) {
     // The partition ends this wait, if there is one: the request lives until then.
     committed = [self = shared_from_this(), index, &loop = loop_](ErrorCode error) {
       loop.post([self, index, error] { self->on_committed(index, error); });
@@ -423,11 +425,12 @@ void Produce::append(size_t index, const ClusterView& view) {
     };
   }
   Partition::AckTerms terms;
-  if (for_sync)
+  if (acks == 1)
     terms.ack_when = Partition::AckWhen::synced;
   else if (acks == kAcksAll)
     terms.give_up = loop_.now() + Duration::millis(std::max(0, request().timeout_ms));
   outcome.permitted_at = permit->log_start;
+  if (first && first->has_producer_id()) outcome.guard.sender = sender_of(*call_);
   ++appending_;
   Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, std::move(committed), terms, outcome.guard};
   queue.add(partition, std::move(append), shared_from_this(), index);
@@ -437,6 +440,7 @@ void Produce::on_appended(size_t index, const Partition::Append& append, Duratio
   Outcome& outcome = outcomes_[index];
   if (outcome.is_abandoned) return;
   appending_time_ = appending_time_ + took;
+  outcome.may_be_stored = append.result || append.may_be_stored;
   if (const Result<Partition::Appended>& appended = append.result; !appended) {
     // Clients of versions below 4 do not know KAFKA_STORAGE_ERROR, and would not retry.
     fail_at(outcome, append.lacks_space && version_ < 4 ? ErrorCode::NOT_LEADER_OR_FOLLOWER : appended.code(), outcome.permitted_at);
@@ -457,7 +461,7 @@ void Produce::on_appended(size_t index, const Partition::Append& append, Duratio
 // The client gets the same error as for a batch that waits for replication when the leader changes. If the blocked write still adds the batch to
 // this log, that copy is truncated, or it makes the retry of an idempotent producer a duplicate.
 void Produce::on_leadership_ended(size_t index) {
-  outcomes_[index].is_abandoned = has_abandoned_ = true;
+  outcomes_[index].is_abandoned = outcomes_[index].may_be_stored = has_abandoned_ = true;
   fail(outcomes_[index], ErrorCode::NOT_LEADER_OR_FOLLOWER);
   end_append();
 }
@@ -479,12 +483,26 @@ void Produce::on_committed(size_t index, ErrorCode error) {
   if (--waiting_ == 0 && !running_) answer();
 }
 
+ErrorCode Produce::error_for_client(const Outcome& outcome) const {
+  const ClientLibrary library = outcome.guard.sender.library;
+  // Java may take this code for the effect of retention, and start again at sequence number 0.
+  if (outcome.error == ErrorCode::UNKNOWN_PRODUCER_ID && library == ClientLibrary::java) return ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER;
+  if (!outcome.may_be_stored) return outcome.error;
+  // Clients take this code for a success without an offset.
+  if (outcome.error == ErrorCode::NONE && outcome.base_offset.value < 0) return ErrorCode::DUPLICATE_SEQUENCE_NUMBER;
+  const bool has_moved = outcome.error == ErrorCode::NOT_LEADER_OR_FOLLOWER || outcome.error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+  // These two would conclude that the batch is not stored. Java does not, and needs the code to retry at the new leader without a backoff.
+  return has_moved && (library == ClientLibrary::librdkafka || library == ClientLibrary::franz_go) ? ErrorCode::REQUEST_TIMED_OUT : outcome.error;
+}
+
 void Produce::answer() {
   if (timer_ != 0) loop_.cancel(timer_);
   answer_twins();
-  if (request().acks == 0) {
+  const bool is_late = std::ranges::count(outcomes_, kLateRequest, &Outcome::error) > 0;
+  if (request().acks == 0 || is_late) {
     Call* const call = call_.get();
     const CallPtr owner = finish_call();
+    if (is_late) return call->close(kRequestMayBeLate);
     for (const Outcome& outcome : outcomes_) {
       if (outcome.error != ErrorCode::NONE)
         return call->close("a produce with acks=0 to " + std::string(outcome.topic) + "-" + std::to_string(outcome.partition.value) +
@@ -502,10 +520,11 @@ void Produce::answer() {
   for (Outcome& outcome : outcomes_) {
     PartitionResponse data;
     data.index = outcome.partition;
-    data.error_code = outcome.error;
+    data.error_code = error_for_client(outcome);
     data.base_offset = outcome.base_offset;
     data.log_append_time_ms = outcome.log_append_time;
-    data.log_start_offset = outcome.log_start;
+    // With a log start offset, franz-go would blame retention too.
+    data.log_start_offset = data.error_code == ErrorCode::UNKNOWN_PRODUCER_ID ? Offset() : outcome.log_start;
     if (outcome.message) data.error_message = *outcome.message;
     auto& errors = record_errors.emplace_back();
     for (const RecordError& error : outcome.record_errors) errors.push_back({error.batch_index, std::string_view(error.message)});

@@ -279,7 +279,7 @@ TEST_F(RecordHandlersTest, AProduceAboveItsQuotaHoldsTheNextRequestOfItsConnecti
   EXPECT_FALSE(holds_next());
 }
 
-TEST_F(RecordHandlersTest, AMarkerThatWaitsForTheDiskIsRefusedAfterItsRetryWasAppended) {
+TEST_F(RecordHandlersTest, AMarkerThatWaitsForTheDiskIsNotAppendedAfterItsRetry) {
   using Marker = WriteTxnMarkersRequest::WritableTxnMarker;
   const std::vector<PartitionIndex> indexes{PartitionIndex(0)};
   const std::vector<Marker::WritableTxnMarkerTopic> topics{{"orders", indexes}};
@@ -287,6 +287,7 @@ TEST_F(RecordHandlersTest, AMarkerThatWaitsForTheDiskIsRefusedAfterItsRetryWasAp
   markers[0].producer_id = ProducerId(7);
   markers[0].producer_epoch = ProducerEpoch(0);
   markers[0].topics = topics;
+  markers[0].transaction_number = 1;
   WriteTxnMarkersRequest request;
   request.markers = markers;
   const auto error_of = [](const auto& answer) { return answer->response.markers[0].topics[0].partitions[0].error_code; };
@@ -298,7 +299,7 @@ TEST_F(RecordHandlersTest, AMarkerThatWaitsForTheDiskIsRefusedAfterItsRetryWasAp
   EXPECT_EQ(error_of(broker_->ask<WriteTxnMarkersResponse>(handle_write_txn_markers, request, 1)), ErrorCode::NONE);
   blocked_loop.unblock();
   cluster_.loop.run_ready();
-  EXPECT_EQ(error_of(delayed.answer<WriteTxnMarkersResponse>()), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(error_of(delayed.answer<WriteTxnMarkersResponse>()), ErrorCode::NONE);
   EXPECT_EQ(partition->state().log_end, Offset(1));
 }
 

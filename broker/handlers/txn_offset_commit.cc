@@ -15,6 +15,8 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/client_traits.h"
+#include "broker/request/late_reply.h"
 #include "broker/request/partition_answers.h"
 #include "broker/txn/transaction_verifier.h"
 #include "coord/view/cluster_view.h"
@@ -43,10 +45,11 @@ struct Asked {
   Answers answers;
 
   void answer(const std::vector<ErrorCode>& errors) {
-    for (size_t i = 0; i < commit.partitions.size(); ++i) answers.add(commit.partitions[i].partition.topic, {commit.partitions[i].partition.partition, errors[i]});
+    for (size_t i = 0; i < commit.partitions.size(); ++i)
+      answers.add(commit.partitions[i].partition.topic, {commit.partitions[i].partition.partition, retriable_if_late(errors[i])});
     TxnOffsetCommitResponse response;
     response.topics = answers.array();
-    reply(std::move(call), response);
+    reply_and_close_if(std::ranges::count(errors, kLateRequest) > 0, std::move(call), response);
   }
   void refuse(ErrorCode error) { answer(std::vector<ErrorCode>(commit.partitions.size(), error)); }
 };
@@ -101,7 +104,7 @@ void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable&
   commit.member.member_id = request.member_id;
   if (request.group_instance_id) commit.member.instance_id = *request.group_instance_id;
   commit.generation = request.generation_id;
-  commit.transaction = OffsetTransaction{request.producer_id, request.producer_epoch};
+  commit.transaction = OffsetTransaction{request.producer_id, request.producer_epoch, 0, sender_of(*call)};
 
   const int64_t now_ms = call->loop().wall_now().ms;
   const ClusterViewPtr view = parts.view.get();

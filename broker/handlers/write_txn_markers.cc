@@ -41,6 +41,7 @@ struct Target {
   size_t marker = 0;
   std::string_view topic;  // borrowed from the call
   PartitionIndex partition;
+  LeaderEpoch leader_epoch;
   ErrorCode error = ErrorCode::UNKNOWN_SERVER_ERROR;
 };
 
@@ -73,7 +74,8 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     size_t index = 0;
     for (const auto& marker : decoded_.request.markers) {
       for (const auto& topic : marker.topics) {
-        for (const PartitionIndex partition : topic.partition_indexes) targets_.push_back({index, topic.name, partition});
+        for (size_t i = 0; i < topic.partition_indexes.size(); ++i)
+          targets_.push_back({index, topic.name, topic.partition_indexes[i], i < topic.leader_epochs.size() ? topic.leader_epochs[i] : LeaderEpoch()});
       }
       ++index;
     }
@@ -93,7 +95,8 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     const EndTransactionMarker end{marker.transaction_result ? ControlRecordType::COMMIT : ControlRecordType::ABORT, marker.coordinator_epoch};
     const PartitionPtr partition = parts_.replicas.find(topic, index);
     if (!partition) return settle(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-    if (topic == kGroupMetadataTopic) return parts_.groups.write_marker(index, marker.producer_id, marker.producer_epoch, end, std::move(settle));
+    const TransactionGuard guard{0, {call_->peer().connected_at, true}, marker.transaction_number, target.leader_epoch};
+    if (topic == kGroupMetadataTopic) return parts_.groups.write_marker(index, marker.producer_id, marker.producer_epoch, end, guard, std::move(settle));
     const Result<Partition::AppendPermit> permit = partition->permit_append(-1);
     // A mirror has rejected the records of this transaction, and a marker would take the offset of a source record.
     if (permit.code() == kTopicIsMirror) return settle(ErrorCode::NONE);
@@ -103,13 +106,13 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     const auto once = std::make_shared<MarkerAppend>(std::move(settle));
     const MonoTime give_up = loop_.now() + Duration::millis(parts_.settings->config.request_timeout_ms);
     Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { once->settle(error); },
-                             {give_up, Partition::AckWhen::committed}};
-    append.marker_ticket = partition->queue_marker(marker.producer_id);
+                             {give_up, Partition::AckWhen::committed}, guard};
     AppendQueue::in(call_->append_queue(), loop_).add(partition, std::move(append), once, 0);
   }
 
   // A producer has one entry, with the partitions of all its markers: who asks keeps the last entry of each. One without partitions has none.
   void answer() {
+    if (std::ranges::count(targets_, kLateRequest, &Target::error) > 0) return call_->close(kRequestMayBeLate);
     std::map<ProducerId, PartitionAnswers<TopicResult, PartitionResult>> topics;
     for (const Target& each : targets_)
       topics[decoded_.request.markers[each.marker].producer_id].add(each.topic, {each.partition, each.error});

@@ -17,7 +17,8 @@ bool was_not_written(ErrorCode error) {
   return error == ErrorCode::NOT_COORDINATOR || error == ErrorCode::NOT_ENOUGH_REPLICAS || error == ErrorCode::MESSAGE_TOO_LARGE ||
          error == ErrorCode::RECORD_LIST_TOO_LARGE || error == ErrorCode::INVALID_RECORD || error == ErrorCode::INVALID_TIMESTAMP ||
          error == ErrorCode::FENCED_LEADER_EPOCH || error == ErrorCode::INVALID_PRODUCER_EPOCH ||
-         error == ErrorCode::TRANSACTION_COORDINATOR_FENCED || error == ErrorCode::INVALID_TXN_STATE;
+         error == ErrorCode::TRANSACTION_COORDINATOR_FENCED || error == ErrorCode::INVALID_TXN_STATE || error == kLateRequest ||
+         error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
 }
 
 bool is_committed(ErrorCode error) { return error == ErrorCode::NONE || error == ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND; }
@@ -218,8 +219,8 @@ void Journal::append(const std::vector<JournalEntry>& entries, const Terms& term
         std::move(done));
 }
 
-void Journal::append_marker(ProducerId producer, ProducerEpoch producer_epoch, EndTransactionMarker marker, Done done) {
-  write(write_end_transaction_marker(producer, producer_epoch, marker, ports_.loop.wall_now().ms), {},
+void Journal::append_marker(ProducerId producer, ProducerEpoch producer_epoch, EndTransactionMarker marker, Done done, TransactionGuard guard) {
+  write(write_end_transaction_marker(producer, producer_epoch, marker, ports_.loop.wall_now().ms), guard,
         [&](Offset) { state_.apply_marker(producer, marker.type == ControlRecordType::COMMIT); }, std::move(done));
 }
 
@@ -244,11 +245,11 @@ void Journal::write(std::vector<uint8_t> batch, TransactionGuard guard, Function
     return ports_.loop.post([done = std::move(done), error = appended.code()]() mutable { done(error); });
   }
   *end = appended->end;
-  applied_end_ = appended->end;
+  applied_end_ = std::max(applied_end_, appended->end);
   if (!guard_on("H55 b") || !settings_.answer_when_committed)
     ports_.loop.post([answer_now = std::exchange(done, nullptr)]() mutable { answer_now(ErrorCode::NONE); });
   wait(number, {appended->end, {}, false, std::move(done)});
-  apply(appended->base_offset);
+  if (!appended->is_duplicate) apply(appended->base_offset);
 }
 
 void Journal::when_committed(Done done) {

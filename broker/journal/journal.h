@@ -92,6 +92,7 @@ class Journal {
 
   Phase phase() const { return phase_; }
   LeaderEpoch epoch() const { return epoch_; }
+  Offset applied_end() const { return applied_end_; }
   // The duration of the load, if the journal is active and the load is recent.
   std::optional<Duration> recent_load() const;
 
@@ -111,7 +112,7 @@ class Journal {
   // log's error, NOT_LEADER_OR_FOLLOWER when the shard was unloaded, or REQUEST_TIMED_OUT, after which they may yet be committed.
   void append(const std::vector<JournalEntry>& entries, const Terms& terms, Done done);
   // The same for the end of a transaction that has records here.
-  void append_marker(ProducerId producer, ProducerEpoch producer_epoch, EndTransactionMarker marker, Done done);
+  void append_marker(ProducerId producer, ProducerEpoch producer_epoch, EndTransactionMarker marker, Done done, TransactionGuard guard = {});
 
   // `done` is called once, perhaps at once, when all that is applied by now is committed; else with the errors of append().
   void when_committed(Done done);

@@ -30,6 +30,7 @@ class JournalLog {
   struct Appended {
     Offset base_offset;
     Offset end;  // behind the batch
+    bool is_duplicate = false;  // The log already had this marker, at that place.
   };
   virtual Result<Appended> append(LeaderEpoch epoch, std::vector<uint8_t> batch, TransactionGuard guard, Reached committed) = 0;
 

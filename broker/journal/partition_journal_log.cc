@@ -61,7 +61,7 @@ Result<JournalLog::Appended> PartitionJournalLog::append(LeaderEpoch epoch, std:
     return leads_under_another ? Error{ErrorCode::FENCED_LEADER_EPOCH, appended.error().message} : appended.error();
   }
   if (!appended->waits) (*shared)(ErrorCode::NONE);
-  return Appended{appended->result.base_offset, appended->result.last_offset + 1};
+  return Appended{appended->result.base_offset, appended->result.last_offset + 1, appended->result.duplicate};
 }
 
 void PartitionJournalLog::await_high_watermark(LeaderEpoch epoch, Offset end, Reached reached) {

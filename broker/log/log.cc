@@ -56,9 +56,9 @@ Result<AppendResult> Log::add_as_leader(BatchToAppend& batch, LeaderEpoch leader
       auto verdict = producers_.check(producer_batch(view), origin, guard);
       if (!verdict) return verdict.error();
       if (const auto& known = verdict->duplicate_of) {
-        result.base_offset = known->base_offset();
+        result.base_offset = verdict->is_earlier ? Offset() : known->base_offset();
         result.last_offset = known->last_offset;
-        result.log_append_time = known->timestamp;
+        result.log_append_time = verdict->is_earlier ? -1 : known->timestamp;
         result.log_end = log_end();
         result.duplicate = true;
         return result;

@@ -37,7 +37,7 @@
 namespace quokka {
 
 struct AppendResult {
-  Offset base_offset;             // of the first batch; of the batch appended before if duplicate
+  Offset base_offset;             // of the first batch; of the batch appended before if duplicate, or -1 if that is no longer known
   Offset last_offset;
   int64_t log_append_time = -1;   // ms; -1 unless the topic's timestamps are append times (of a duplicate: the timestamp of the original)
   Offset log_start;

@@ -1,12 +1,26 @@
 #include "broker/log/producer_batches.h"
 
+#include "protocol/base/crc32c.h"
+#include "protocol/base/crc32c_suffix.h"
 #include "protocol/records/control_record.h"
 
 namespace quokka {
 
+namespace {
+
+// It reads only the header. The timestamps of a transactional batch are left out, because kafkajs and LogAppendTime renew them in a retry.
+uint32_t digest_of_batch(const BatchView& batch) {
+  if (!batch.is_transactional()) return static_cast<uint32_t>(batch.base_timestamp_ms()) * 2 + 1;
+  constexpr size_t kLengthAt = 8, kLengthEnd = 12, kCrcEnd = 21;
+  const size_t records_bytes = load_be<uint32_t>(batch.bytes().data() + kLengthAt) + kLengthEnd - kBatchHeaderBytes;
+  return crc32c_of_suffix(batch.crc(), crc32c(batch.bytes().subspan(kCrcEnd, kBatchHeaderBytes - kCrcEnd)), static_cast<uint32_t>(records_bytes));
+}
+
+}  // namespace
+
 ProducerBatch producer_batch(const BatchView& batch) {
   return {batch.producer_id(), batch.producer_epoch(), batch.base_sequence(), batch.last_sequence(),
-          batch.base_offset(), batch.last_offset(),    batch.max_timestamp_ms(), batch.is_transactional()};
+          batch.base_offset(), batch.last_offset(),    batch.max_timestamp_ms(), batch.is_transactional(), batch.base_timestamp_ms(), digest_of_batch(batch)};
 }
 
 std::optional<ProducerBatch> idempotent_batch(const BatchView& batch) {

@@ -5,6 +5,7 @@
 
 #include "broker/disk/cold_read_pool.h"
 #include "broker/net/connection_call.h"
+#include "broker/request/client_traits.h"
 #include "broker/security/principal_mapping.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
@@ -432,8 +433,10 @@ void Connection::hand_over(std::shared_ptr<Exchange> exchange) {
     std::string why = exchange->refused;
     return finish(std::move(exchange), {Outcome::Kind::close, {}, std::move(why)});
   }
-  if (guard_on("A10 peer") && (is_transactional(exchange->head, exchange->body()) && (peer_closed_at_ || transport_->peer_has_closed())))
-    return finish(std::move(exchange), {Outcome::Kind::close, {}, "the peer left before its transactional request was begun"});
+  // The end of a connection can arrive after its request, so this only helps where the retry is not seen, as when it goes to another broker.
+  const bool is_repeated = is_transactional(exchange->head, exchange->body()) || is_repeated_admin_request(static_cast<ApiKey>(exchange->head.api_key), *peer_);
+  if (guard_on("A10 peer") && is_repeated && (peer_closed_at_ || transport_->peer_has_closed()))
+    return finish(std::move(exchange), {Outcome::Kind::close, {}, "the peer left before its request was begun"});
   CallPtr call = std::make_unique<ConnectionCall>(exchange);
   if (authentication_) authentication_->take(call, lane_.server.pool);
   if (call) lane_.server.handler.on_call(std::move(call));
@@ -586,7 +589,7 @@ void Connection::on_sent() {
 void Connection::on_all_sent() {
   if (state_.is_closing()) {
     if (authentication_ && !authentication_->is_complete()) lane_.server.connections->on_authentication_failed(peer_->listener);
-    if (close_reason_ != kControllerMustRetry)
+    if (close_reason_ != kControllerMustRetry && close_reason_ != kRequestMayBeLate)
       lane_.server.note_refusal({peer_->address, peer_->principal, "", "Its connection was closed: " + close_reason_ + ".", ""});
     close(close_reason_);
   } else if (order_.size() == 0 && !state_.reads_requests()) {

@@ -275,6 +275,7 @@ int Listener::accept_one(Socket& socket) {
   peer->principal = "User:ANONYMOUS";
   peer->inter_broker = settings_.inter_broker;
   peer->may_be_broker = settings_.takes_brokers;
+  peer->connected_at = home_.loop.now();
 
   Lane& lane = *lanes_[next_lane_++ % lanes_.size()];
   bool is_v6 = from.ss_family == AF_INET6;

@@ -12,9 +12,45 @@ constexpr size_t kCrcEnd = 6;
 
 Error corrupt(const std::string& what) { return Error{ErrorCode::CORRUPT_MESSAGE, "producer snapshot: " + what}; }
 
+// StoredSequences and the earlier batches precede their producer's entry, as entries with the same id, epoch and timestamp.
+// Kafka and earlier releases keep only the last entry of a producer. A negative last offset means to them that the entry has no batch.
+ProducerEntry entry_for_sequences(const ProducerEntry& entry) {
+  const StoredSequences& sequences = *entry.sequences;
+  const Offset timestamp(~std::max<int64_t>(0, sequences.base_timestamp_max));
+  return {entry.producer_id, entry.producer_epoch, (sequences.has_aborted ? 1 : 0) | (sequences.follows_abort ? 2 : 0), timestamp, sequences.count,
+          entry.timestamp, static_cast<int32_t>(sequences.last_digest), Offset()};
+}
+
+std::vector<ProducerEntry> merge_sequences(const std::vector<ProducerEntry>& entries) {
+  std::vector<ProducerEntry> merged;
+  for (ProducerEntry entry : entries) {
+    if (!merged.empty() && merged.back().producer_id == entry.producer_id) {
+      ProducerEntry& before = merged.back();
+      const auto digest = static_cast<uint32_t>(before.coordinator_epoch);
+      entry.sequences = before.sequences;
+      entry.earlier = std::move(before.earlier);
+      if (before.last_offset.value < 0)
+        entry.sequences = {before.offset_delta, ~before.last_offset.value, (before.last_sequence & 1) != 0, (before.last_sequence & 2) != 0, digest};
+      else
+        entry.earlier.push_back({before.last_sequence, before.last_offset, before.offset_delta, -1, false, digest});
+      merged.pop_back();
+    }
+    merged.push_back(std::move(entry));
+  }
+  return merged;
+}
+
 }  // namespace
 
-std::string encode_producer_snapshot(const std::vector<ProducerEntry>& entries) {
+std::string encode_producer_snapshot(const std::vector<ProducerEntry>& producers) {
+  std::vector<ProducerEntry> entries;
+  for (const ProducerEntry& each : producers) {
+    if (each.sequences) entries.push_back(entry_for_sequences(each));
+    for (const RememberedBatch& batch : each.earlier)
+      entries.push_back({each.producer_id, each.producer_epoch, batch.last_sequence, batch.last_offset, batch.offset_delta, each.timestamp,
+                         static_cast<int32_t>(batch.digest), Offset()});
+    entries.push_back(each);
+  }
   std::string out(kHeaderBytes + entries.size() * kEntryBytes, '\0');
   auto* at = reinterpret_cast<uint8_t*>(out.data());
   store_be<int16_t>(at, 1);
@@ -55,7 +91,7 @@ Result<std::vector<ProducerEntry>> decode_producer_snapshot(Bytes bytes) {
     entry.open_transaction_start = Offset(load_be<int64_t>(at + 38));
     at += kEntryBytes;
   }
-  return entries;
+  return merge_sequences(entries);
 }
 
 }  // namespace quokka

@@ -12,7 +12,7 @@
 
 namespace quokka {
 
-std::string encode_producer_snapshot(const std::vector<ProducerEntry>& entries);
+std::string encode_producer_snapshot(const std::vector<ProducerEntry>& producers);
 // CORRUPT_MESSAGE and what is wrong for anything else than a whole snapshot.
 Result<std::vector<ProducerEntry>> decode_producer_snapshot(Bytes bytes);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/producer/sequences.h"
 #include "protocol/base/guard.h"
 #include "protocol/records/record_batch.h"
 
@@ -34,6 +35,25 @@ RememberedBatch& ProducerStates::Producer::push() {
     --batches_count;
   }
   return batches[(batches_begin + batches_count++) % kBatchesRemembered];
+}
+
+ProducerStates::Verdict ProducerStates::Producer::find_duplicate(const ProducerBatch& batch, const Sender& sender) const {
+  if (last() == nullptr) return {};
+  // The stored batch may be a late one of an aborted transaction, which has taken the sequence numbers first. franz-go and kafkajs also reuse
+  // those of records that have failed.
+  const bool is_other = sender.library == ClientLibrary::other;
+  const bool may_be_reused = sequences.has_aborted || sender.library == ClientLibrary::franz_go || (is_other && batch.transactional);
+  for (size_t i = guard_on("H43 a") ? 0 : batches_count; i < batches_count; ++i) {
+    const RememberedBatch& known = batches[(batches_begin + i) % kBatchesRemembered];
+    if ((known.aborted && guard_on("A6")) || known.base_sequence() != batch.base_sequence || known.last_sequence != batch.last_sequence) continue;
+    return may_be_reused && known.digest != 0 && known.digest != batch.digest && guard_on("A10 digest") ? Verdict{} : Verdict{known};
+  }
+  const bool may_be_far_behind = sender.library == ClientLibrary::java || (is_other && !may_be_reused);
+  if (!may_be_far_behind || batch.base_timestamp > sequences.base_timestamp_max) return {};
+  const RememberedBatch& oldest = batches[batches_begin];
+  const bool is_stored = guard_on("H43 older") && is_later_sequence(oldest.base_sequence(), batch.last_sequence) &&
+                         sequences.contains(batch.base_sequence, batch.last_sequence, last()->last_sequence);
+  return is_stored ? Verdict{oldest, true} : Verdict{};
 }
 
 const ProducerStates::Producer* ProducerStates::find_producer(ProducerId id) const {
@@ -93,12 +113,13 @@ std::optional<TransactionGuard> ProducerStates::begin_verification(const Produce
 }
 
 Status ProducerStates::check_guard(const ProducerBatch& batch, AppendOrigin origin, TransactionGuard guard) const {
-  if (guard == TransactionGuard::trusted()) return {};
+  if (guard.number == TransactionGuard::trusted().number) return {};
   const auto who = [&] { return text(batch.producer_id, batch.producer_epoch); };
   const auto found = verifications_.find(batch.producer_id);
-  if (found == verifications_.end() || found->second.guard != guard)
+  if (found == verifications_.end() || found->second.guard.number != guard.number)
     return Error{ErrorCode::INVALID_TXN_STATE, who() + " has no ongoing transaction that the transaction coordinator has verified"};
-  if (guard_on("H50 b") && origin == AppendOrigin::CLIENT && batch.base_sequence > found->second.lowest_sequence)
+  // A known producer has its sequence numbers checked, and its lowest one may be that of a late duplicate.
+  if (guard_on("H50 b") && origin == AppendOrigin::CLIENT && find_producer(batch.producer_id) == nullptr && batch.base_sequence > found->second.lowest_sequence)
     return Error{ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER, "out of order sequence number: " + who() + " sent " + std::to_string(batch.base_sequence) +
                                                               ", but the earlier " + std::to_string(found->second.lowest_sequence) +
                                                               " was not appended"};
@@ -118,11 +139,7 @@ Result<ProducerStates::Verdict> ProducerStates::check(const ProducerBatch& batch
 
   const auto who = [&] { return text(batch.producer_id, batch.producer_epoch); };
   if (origin == AppendOrigin::CLIENT && batch.producer_epoch == producer->epoch) {
-    for (size_t i = guard_on("H43 a") ? 0 : producer->batches_count; i < producer->batches_count; ++i) {
-      const RememberedBatch& known = producer->batches[(producer->batches_begin + i) % kBatchesRemembered];
-      if ((!known.aborted || !guard_on("A6")) && known.base_sequence() == batch.base_sequence && known.last_sequence == batch.last_sequence)
-        return guard_on("A4") ? Verdict{known} : Verdict{};
-    }
+    if (const Verdict verdict = producer->find_duplicate(batch, guard.sender); verdict.duplicate_of) return guard_on("A4") ? verdict : Verdict{};
   }
   if (guard_on("H47 of a batch") && batch.producer_epoch < producer->epoch)
     return Error{ErrorCode::INVALID_PRODUCER_EPOCH, who() + " is older than the last seen epoch " + std::to_string(producer->epoch.value)};
@@ -137,6 +154,9 @@ Result<ProducerStates::Verdict> ProducerStates::check(const ProducerBatch& batch
                      who() + " begins a new epoch with sequence " + std::to_string(batch.base_sequence) + " instead of 0"};
     } else {
       const int32_t last = producer->last() == nullptr ? kNoSequence : producer->last()->last_sequence;
+      // After this code, a transactional client aborts and bumps its epoch. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal for librdkafka.
+      if (producer->sequences.has_aborted && !follows(last, batch.base_sequence) && !skips_sequence(last, batch.base_sequence))
+        return Error{ErrorCode::UNKNOWN_PRODUCER_ID, who() + " reuses sequence " + std::to_string(batch.base_sequence) + " after an abort"};
       if (!follows(last, batch.base_sequence))
         return Error{ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER, "out of order sequence number: " + who() + " sent " +
                                                                   std::to_string(batch.base_sequence) + ", and the last one was " +
@@ -167,9 +187,13 @@ void ProducerStates::apply(const ProducerBatch& batch) {
   if (batch.producer_epoch != producer.epoch) {
     producer.epoch = batch.producer_epoch;
     producer.batches_count = 0;
+    producer.sequences = {};
   }
+  const bool follows_last = producer.last() != nullptr && follows(producer.last()->last_sequence, batch.base_sequence);
+  producer.sequences.add(batch.last_offset - batch.base_offset + 1, follows_last, batch.base_timestamp);
+  producer.sequences.last_digest = batch.digest;
   RememberedBatch& remembered = producer.push();
-  remembered = {batch.last_sequence, batch.last_offset, static_cast<int32_t>(batch.last_offset - batch.base_offset), batch.max_timestamp, false};
+  remembered = {batch.last_sequence, batch.last_offset, static_cast<int32_t>(batch.last_offset - batch.base_offset), batch.max_timestamp, false, batch.digest};
   producer.last_timestamp = batch.max_timestamp;
   producer.last_touched = batch.last_offset;
   if (batch.transactional && producer.open_transaction_start.value < 0) {
@@ -184,6 +208,11 @@ std::optional<CompletedTransaction> ProducerStates::apply(const TransactionMarke
   if (marker.producer_epoch != producer.epoch) {
     producer.epoch = marker.producer_epoch;
     producer.batches_count = 0;
+    producer.sequences = {};
+  }
+  if (marker.abort) {
+    producer.sequences.has_aborted = producer.sequences.follows_abort = true;
+    producer.sequences.count = 0;
   }
   if (guard_on("H49 d")) producer.coordinator_epoch = marker.coordinator_epoch;
   if (guard_on("H49 b")) producer.last_timestamp = marker.timestamp;
@@ -195,6 +224,7 @@ std::optional<CompletedTransaction> ProducerStates::apply(const TransactionMarke
   if (marker.abort)
     for (RememberedBatch& batch : producer.batches)
       if (batch.last_offset >= first) batch.aborted = true;
+  producer.sequences.follows_abort = marker.abort;
   open_.erase(first);
   decided_unreplicated_.emplace(first, marker.offset);
   const Offset stable = open_.empty() ? marker.offset.next() : open_.begin()->first;
@@ -232,6 +262,11 @@ std::optional<Offset> ProducerStates::oldest_open_transaction() const {
 bool ProducerStates::has_open_transaction(ProducerId id) const {
   const Producer* producer = find_producer(id);
   return producer != nullptr && producer->open_transaction_start.value >= 0;
+}
+
+bool ProducerStates::has_aborted(ProducerId id, ProducerEpoch epoch) const {
+  const Producer* producer = find_producer(id);
+  return producer != nullptr && producer->epoch == epoch && producer->sequences.has_aborted;
 }
 
 void ProducerStates::on_log_start(Offset log_start) {
@@ -274,6 +309,7 @@ std::optional<ProducerEntry> ProducerStates::find(ProducerId id) const {
   entry.timestamp = producer->last_timestamp;
   entry.coordinator_epoch = producer->coordinator_epoch;
   entry.open_transaction_start = producer->open_transaction_start;
+  if (producer->sequences.has_aborted || producer->sequences.count > int64_t{entry.offset_delta} + 1) entry.sequences = producer->sequences;
   return entry;
 }
 
@@ -286,7 +322,14 @@ bool ProducerStates::touches(Offset offset) const {
 std::vector<ProducerEntry> ProducerStates::entries() const {
   std::vector<ProducerEntry> all;
   all.reserve(producers_.size());
-  for (const Producer& producer : producers_) all.push_back(*find(producer.id));
+  for (const Producer& producer : producers_) {
+    ProducerEntry& entry = all.emplace_back(*find(producer.id));
+    for (size_t i = 0; entry.sequences && i + 1 < producer.batches_count; ++i) {
+      RememberedBatch batch = producer.batches[(producer.batches_begin + i) % kBatchesRemembered];
+      batch.timestamp = -1;
+      if (!batch.aborted && entry.sequences->contains(batch.base_sequence(), batch.last_sequence, entry.last_sequence)) entry.earlier.push_back(batch);
+    }
+  }
   return all;
 }
 
@@ -300,9 +343,13 @@ void ProducerStates::load(const std::vector<ProducerEntry>& entries, WallTime no
     producer.last_timestamp = entry.timestamp;
     producer.last_touched = entry.last_offset;
     producer.open_transaction_start = entry.open_transaction_start;
+    producer.sequences = entry.sequences.value_or(StoredSequences());
     if (entry.last_offset.value >= 0) {
+      if (!entry.sequences) producer.sequences.add(int64_t{entry.offset_delta} + 1, false, entry.timestamp);
       producer.batches_count = 0;
-      producer.push() = {entry.last_sequence, entry.last_offset, entry.offset_delta, entry.timestamp, false};
+      for (const RememberedBatch& batch : entry.earlier) producer.push() = batch;
+      producer.push() = {entry.last_sequence, entry.last_offset, entry.offset_delta, entry.timestamp, producer.sequences.count == 0,
+                         producer.sequences.last_digest};
     }
     if (entry.open_transaction_start.value >= 0) open_.emplace(entry.open_transaction_start, entry.producer_id);
   }

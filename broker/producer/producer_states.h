@@ -12,8 +12,10 @@
 #include <unordered_map>
 #include <vector>
 
+#include "broker/producer/stored_sequences.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
+#include "protocol/base/sender.h"
 #include "protocol/base/time.h"
 #include "protocol/records/validate.h"
 
@@ -29,6 +31,8 @@ struct ProducerBatch {
   Offset last_offset;
   int64_t max_timestamp = -1;
   bool transactional = false;
+  int64_t base_timestamp = -1;  // It stays the producer's own under LogAppendTime.
+  uint32_t digest = 0;          // It is equal for copies of a batch, and 0 if unknown.
 };
 
 // The end of a transaction, from a control batch.
@@ -45,6 +49,10 @@ struct TransactionMarker {
 // and knew the partition to be part of the transaction. Without it a batch that was delayed beyond its marker would open a transaction that nobody ends.
 struct TransactionGuard {
   uint64_t number = 0;  // 0: nobody was asked
+  Sender sender{};
+  // A marker has these if its coordinator has sent them in WriteTxnMarkers.
+  int64_t transaction_number = -1;
+  LeaderEpoch leader_epoch{};
 
   static constexpr TransactionGuard trusted() { return {UINT64_MAX}; }  // transaction.partition.verification.enable=false
   bool operator==(const TransactionGuard&) const = default;
@@ -57,9 +65,11 @@ struct RememberedBatch {
   int32_t offset_delta = 0;  // last - first offset, also last - first sequence
   int64_t timestamp = -1;    // max timestamp of the batch
   bool aborted = false;      // its transaction was aborted: never answered as a duplicate
+  uint32_t digest = 0;
 
   Offset base_offset() const { return last_offset + -int64_t{offset_delta}; }
   int32_t base_sequence() const;  // wraps below 0
+  bool operator==(const RememberedBatch&) const = default;
 };
 
 // One producer as a snapshot stores it.
@@ -72,6 +82,8 @@ struct ProducerEntry {
   int64_t timestamp = -1;
   int32_t coordinator_epoch = -1;
   Offset open_transaction_start;  // -1 none
+  std::optional<StoredSequences> sequences{};  // unless they are just those of the last batch
+  std::vector<RememberedBatch> earlier{};      // before the last batch, without timestamps; only with `sequences`, and not from find()
 
   bool operator==(const ProducerEntry&) const = default;
 };
@@ -98,13 +110,14 @@ class ProducerStates {
   struct Verdict {
     // Set: the batch is in the log already, nothing is to be written and this is its answer.
     std::optional<RememberedBatch> duplicate_of;
+    bool is_earlier = false;  // The batch is at an unknown offset before `duplicate_of`.
   };
 
   ProducerStates() = default;
   explicit ProducerStates(Limits limits) : limits_(limits) {}
 
   // A client's batch: sequence, epoch and duplicates; a coordinator's: the epoch. Of both the guard, if the batch opens a transaction.
-  // Errors: OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE.
+  // Errors: OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE.
   Result<Verdict> check(const ProducerBatch& batch, AppendOrigin origin, TransactionGuard guard = {}) const;
   // A transactional batch has come. nullopt: its producer's transaction is open, nobody need be asked. Else what to append with after the coordinator
   // has confirmed; the same for all that come until one is appended or a marker comes. Of those only the one with the lowest sequence may be the first
@@ -127,6 +140,7 @@ class ProducerStates {
   // Start of the oldest open transaction.
   std::optional<Offset> oldest_open_transaction() const;
   bool has_open_transaction(ProducerId producer) const;
+  bool has_aborted(ProducerId producer, ProducerEpoch epoch) const;
   size_t verification_count() const { return verifications_.size(); }
 
   void on_log_start(Offset log_start);
@@ -158,7 +172,9 @@ class ProducerStates {
     int64_t last_timestamp = -1;
     Offset last_touched;            // highest offset of a batch or marker
     Offset open_transaction_start;  // -1 none
+    StoredSequences sequences;
 
+    Verdict find_duplicate(const ProducerBatch& batch, const Sender& sender) const;
     const RememberedBatch* last() const;
     RememberedBatch& push();
   };

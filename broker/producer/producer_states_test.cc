@@ -48,10 +48,57 @@ TEST(ProducerStates, H43AnyOfTheLastFiveBatchesIsRecognised) {
   for (int i = 0; i < 7; ++i) states.apply(batch(i * 2, 100 + i * 2, 2));
   for (int i = 2; i < 7; ++i) EXPECT_EQ(duplicate_of(states, batch(i * 2, 500, 2)), 100 + i * 2);
   EXPECT_EQ(states.check(batch(12, 500, 2), AppendOrigin::CLIENT)->duplicate_of->timestamp, 1112);
-  EXPECT_EQ(code(states, batch(2, 500, 2)), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);  // older than the five
   EXPECT_EQ(code(states, batch(12, 500, 1)), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);  // another batch than the one known
   EXPECT_EQ(duplicate_of(states, batch(14, 500, 2)), -1);
   EXPECT_EQ(code(states, batch(16, 500, 2)), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);  // a gap
+}
+
+ProducerStates reloaded(const ProducerStates& states) {
+  ProducerStates loaded;
+  loaded.load(*decode_producer_snapshot(bytes_of(encode_producer_snapshot(states.entries()))), {1000});
+  return loaded;
+}
+
+TEST(ProducerStates, H43AnOlderBatchIsReportedAsStoredOnlyIfItIs) {
+  const auto numbered = [](int i, int64_t base_timestamp) {
+    ProducerBatch made = batch(sequence_add(INT32_MAX - 20, i * 2), 100 + i * 2, 2);
+    made.base_timestamp = base_timestamp;
+    made.digest = static_cast<uint32_t>(base_timestamp);
+    return made;
+  };
+  ProducerStates states;
+  for (int i = 1; i < 100; ++i) states.apply(numbered(i, 500 - i));
+  ProducerStates loaded = reloaded(states);
+  for (const ProducerStates* each : {&states, &loaded}) {
+    for (int i = 1; i < 95; ++i) {
+      const auto verdict = each->check(numbered(i, 500 - i), AppendOrigin::CLIENT);
+      ASSERT_TRUE(verdict.ok() && verdict->duplicate_of && verdict->is_earlier) << i;
+    }
+    for (int i = 95; i < 100; ++i) EXPECT_EQ(duplicate_of(*each, numbered(i, 500 - i)), 100 + i * 2);
+    EXPECT_EQ(code(*each, numbered(0, 400)), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "it was never appended";
+    EXPECT_EQ(code(*each, numbered(1, 500)), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "it reuses the sequence numbers";
+    EXPECT_FALSE(each->check(numbered(99, 500), AppendOrigin::CLIENT, {0, {.library = ClientLibrary::franz_go}}).ok());
+  }
+}
+
+TEST(ProducerStates, A10AfterAnAbortOnlyAnEqualBatchIsADuplicate) {
+  ProducerStates states;
+  states.apply(marker(9, true));
+  ProducerBatch late = batch(0, 10, 1, kEpoch, true), next = late;
+  late.digest = 1;
+  next.digest = 2;
+  states.apply(late);
+  EXPECT_EQ(duplicate_of(states, late), 10);
+  EXPECT_EQ(code(states, next), ErrorCode::UNKNOWN_PRODUCER_ID);
+}
+
+TEST(ProducerStates, ALateDuplicateDoesNotBlockTheNextTransaction) {
+  ProducerStates states;
+  states.apply(batch(0, 10, 1, kEpoch, true));
+  states.apply(marker(11, false));
+  states.begin_verification(batch(0, 12, 1, kEpoch, true), {1000});
+  const ProducerBatch next = batch(1, 12, 1, kEpoch, true);
+  EXPECT_TRUE(states.check(next, AppendOrigin::CLIENT, *states.begin_verification(next, {1000})).ok());
 }
 
 TEST(ProducerStates, H43SequencesWrapAtInt32Max) {
@@ -102,7 +149,8 @@ TEST(ProducerStates, A6AnAbortedBatchIsNeverAnsweredAsADuplicate) {
   ProducerStates states;
   states.apply(batch(0, 10, 1, kEpoch, true));
   states.apply(marker(11, true));
-  EXPECT_EQ(code(states, batch(0, 12, 1, kEpoch, true)), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
+  EXPECT_EQ(code(states, batch(0, 12, 1, kEpoch, true)), ErrorCode::UNKNOWN_PRODUCER_ID);
+  EXPECT_EQ(code(reloaded(states), batch(0, 12, 1, kEpoch, true)), ErrorCode::UNKNOWN_PRODUCER_ID);
   EXPECT_EQ(code(states, batch(1, 12, 1, kEpoch, true)), ErrorCode::NONE);
   ProducerStates committed;
   committed.apply(batch(0, 10, 1, kEpoch, true));
@@ -344,6 +392,13 @@ TEST(ProducerStates, RandomSendsAndRetriesAgreeWithTheModel) {
       int64_t expected_duplicate = -1;
       const ErrorCode expected = model.verdict(b, expected_duplicate);
       auto verdict = states.check(b, AppendOrigin::CLIENT, TransactionGuard::trusted());
+      const auto is_copy = [&](const ProducerBatch& each) {
+        return each.producer_epoch == b.producer_epoch && ((int64_t{b.base_sequence} - each.base_sequence) & INT32_MAX) <= each.last_offset - each.base_offset;
+      };
+      if (verdict.ok() && verdict->is_earlier) {
+        ASSERT_TRUE(expected == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER && std::ranges::any_of(sent, is_copy)) << seed << " " << step;
+        continue;
+      }
       ASSERT_EQ(verdict.code(), expected) << "seed " << seed << " step " << step;
       if (expected != ErrorCode::NONE) continue;
       ASSERT_EQ(verdict->duplicate_of ? verdict->duplicate_of->base_offset().value : -1, expected_duplicate) << "seed " << seed << " step " << step;

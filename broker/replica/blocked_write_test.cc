@@ -201,24 +201,21 @@ TEST_F(BlockedWriteTest, AnAppendThatIsLateForTheShutdownIsRefused) {
 TEST_F(BlockedWriteTest, AMarkerThatItsRetryHasOvertakenIsNotAppended) {
   ASSERT_EQ(broker_.become(kOne, 0, {kOne}, true), ErrorCode::NONE);
   const PartitionPtr partition = broker_.partition();
-  const auto append_marker = [&](ProducerId producer, uint64_t ticket) {
+  const auto append_marker = [&](ProducerId producer, int64_t number) {
     Partition::Append append{
         BatchToAppend(write_end_transaction_marker(producer, ProducerEpoch(0),
                                                    {ControlRecordType::COMMIT, 0}, 1),
                       1),
         LeaderEpoch(0), AppendOrigin::COORDINATOR};
-    append.marker_ticket = ticket;
+    append.guard.transaction_number = number;
     return append_one(*partition, std::move(append)).code();
   };
   const ProducerId producer(7);
   const ProducerId other(8);
-  const uint64_t delayed = partition->queue_marker(producer);
-  const uint64_t of_other = partition->queue_marker(other);
-  EXPECT_EQ(append_marker(producer, partition->queue_marker(producer)), ErrorCode::NONE);
-  const uint64_t of_next_transaction = partition->queue_marker(producer);
-  EXPECT_EQ(append_marker(producer, delayed), ErrorCode::REQUEST_TIMED_OUT);
-  EXPECT_EQ(append_marker(producer, of_next_transaction), ErrorCode::NONE);
-  EXPECT_EQ(append_marker(other, of_other), ErrorCode::NONE);
+  for (const int64_t number : {5, 5, 6})
+    EXPECT_EQ(append_marker(producer, number), ErrorCode::NONE);
+  EXPECT_EQ(append_marker(producer, 5), kLateRequest);
+  EXPECT_EQ(append_marker(other, 5), ErrorCode::NONE);
   EXPECT_EQ(partition->state().log_end, Offset(3));
 }
 

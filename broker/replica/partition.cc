@@ -122,6 +122,7 @@ void PartitionMonitor::start_leading(const PartitionRole& role, Afterwards& afte
   if (leading() && role.outage_epoch <= leading()->committed().leader_epoch) next.core.remember_brokers(*leading());
   // In a skipped epoch, the followers may have copied from another leader.
   if (leading() && leading()->committed().leader_epoch.next() == role.leader_epoch) next.lagging = std::move(leadership()->lagging);
+  fence_.on_leading(role.leader_epoch, leading() && role.leader_epoch <= leading()->committed().leader_epoch.next(), now);
   log.compaction().purged().limit_to(log.log_end());
   change_role(std::move(next), after);
   adding_ = role.adding;
@@ -286,14 +287,14 @@ AppendAdmission::Facts PartitionMonitor::admission_facts(LeaderEpoch epoch) cons
           .producers = log.producers()};
 }
 
-uint64_t PartitionMonitor::queue_marker(ProducerId producer) {
-  StateLock lock(*log_->mutex);
-  return marker_tickets_.try_emplace(producer, ++last_marker_ticket_).first->second;
-}
-
-bool PartitionMonitor::has_valid_ticket(const Append& marker) const {
-  const auto found = marker_tickets_.find(marker.batch.view().producer_id());
-  return found != marker_tickets_.end() && found->second == marker.marker_ticket;
+// Returns the offset of a marker that the log has already.
+Result<std::optional<Offset>> PartitionMonitor::check_sender(const Append& append) {
+  const BatchView view = append.batch.view();
+  const MonoTime now = surroundings_.clock.now();
+  if (const auto marker = view.is_control() ? transaction_marker(view) : std::nullopt) return fence_.check(*marker, append.guard, now);
+  const ErrorCode error = fence_.admit(producer_batch(view), append.origin, append.guard.sender, log_->log->producers(), now);
+  if (error == ErrorCode::NONE) return std::optional<Offset>();
+  return Error{error, "the batch may belong to an earlier transaction"};
 }
 
 void PartitionMonitor::append_together(std::span<Append* const> appends) {
@@ -306,8 +307,6 @@ void PartitionMonitor::append_together(std::span<Append* const> appends) {
     const Offset end_before = log.log_end();
     AppendRun run;
     for (Append* const each : appends) each->result = add(*each, now, run);
-    for (const Append* const each : appends)
-      if (each->marker_ticket != 0 && has_valid_ticket(*each)) marker_tickets_.erase(each->batch.view().producer_id());
     if (const Status written = log.write(run, now); !written) {
       // Of several batches the first ones may be complete on the disk, and clients take KAFKA_STORAGE_ERROR for "not written".
       // A log that is not fenced has removed them again.
@@ -320,10 +319,15 @@ void PartitionMonitor::append_together(std::span<Append* const> appends) {
     }
     if (!leading()) {
       // stop() does not wait for a write. These batches end like those that it found parked.
-      for (Append* const each : appends)
+      for (Append* const each : appends) {
+        each->may_be_stored = each->result.ok();
         if (each->result) each->result = not_leader(name_);
+      }
       return;
     }
+    for (const Append* const each : appends)
+      if (each->result && !each->result->result.duplicate && each->batch.view().is_control())
+        if (const auto marker = transaction_marker(each->batch.view())) fence_.on_appended(*marker, each->guard, surroundings_.clock.now());
     if (log.log_end() > end_before) on_log_grown(after);
     for (Append* const each : appends)
       if (each->result && each->on_done) await_ack(*each, after);
@@ -405,20 +409,27 @@ void PartitionMonitor::end_holds() {
 }
 
 Result<Partition::Appended> PartitionMonitor::add(Append& append, WallTime now, AppendRun& run) {
-  if (append.marker_ticket != 0 && !has_valid_ticket(append))
-    return Error{ErrorCode::REQUEST_TIMED_OUT, "a later marker of this producer was appended to " + name_.str() + " first"};
   const auto idempotent = append.origin == AppendOrigin::CLIENT ? idempotent_batch(append.batch.view()) : std::nullopt;
   const bool for_all = append.on_done && append.terms.ack_when == AckWhen::committed;
   const auto verdict = admission_.admit_to_log(admission_facts(append.permitted), for_all, append.origin == AppendOrigin::CLIENT, idempotent,
                                                idempotent ? surroundings_.clock.now() : MonoTime());
   append.lacks_space = verdict.lacks_space;
   if (!verdict.status) return verdict.status.error();
+  const auto write_run = [&]() REQUIRES(*log_->mutex) {
+    const Status status = log_->log->write(run, now);
+    if (status.code() == ErrorCode::KAFKA_STORAGE_ERROR) admission_.on_rejected(idempotent, status.code(), surroundings_.clock.now());
+    return status;
+  };
+  if (append.batch.view().is_transactional()) {
+    // The fence must know whether a batch of the run has opened the transaction.
+    if (const Status status = write_run(); !status) return status.error();
+    const Result<std::optional<Offset>> stored = check_sender(append);
+    if (!stored) return stored.error();
+    if (*stored) return Appended{{**stored, **stored, -1, log_->log->log_start(), log_->log->log_end(), true}, false};
+  }
   if (guard_on("A5 d") && idempotent && hand_over_.is_active() && !run.is_continued_by(append.batch.view())) {
     // The producer's state does not include the batches of the run until they are written.
-    if (const Status status = log_->log->write(run, now); !status) {
-      if (status.code() == ErrorCode::KAFKA_STORAGE_ERROR) admission_.on_rejected(idempotent, status.code(), surroundings_.clock.now());
-      return status.error();
-    }
+    if (const Status status = write_run(); !status) return status.error();
     if (hand_over_.awaits_earlier_batch(*idempotent, log_->log->producers().find(idempotent->producer_id), surroundings_.clock.now())) {
       log_info_every(Duration::seconds(10), "Asking producer {} to resend its batches for {}: an earlier batch is missing, which the former leader may have rejected",
                      idempotent->producer_id, name_);

@@ -101,12 +101,9 @@ class Partition {
     AckTerms terms{};
     TransactionGuard guard{};
     Result<Appended> result{Error{}};
-    uint64_t marker_ticket = 0;  // from queue_marker(); 0 for other batches
+    bool may_be_stored = false;  // in spite of the error in `result`
     bool lacks_space = false;    // the error in `result` is a full disk, and its message is meant for the client
   };
-  // Called when a transaction marker is queued for appending. If another marker of the producer is appended first, this one fails with
-  // REQUEST_TIMED_OUT: the other may be its retry on another connection, after which this one would end the producer's next transaction.
-  virtual uint64_t queue_marker(ProducerId producer) = 0;
   // Appends the batches in this order, with as few writes as possible, and sets `result` of each. It blocks while the disk does, so a task of
   // an event loop uses AppendQueue instead.
   virtual void append_together(std::span<Append* const> appends) = 0;

@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "broker/producer/hand_over.h"
+#include "broker/producer/leader_fence.h"
 #include "broker/replica/append_admission.h"
 #include "broker/replica/held_acks.h"
 #include "broker/replica/lagging_followers.h"
@@ -68,7 +69,6 @@ class PartitionMonitor final : public Partition,
                                      bool is_backlogged,
                                      const std::optional<ProducerBatch>& rejected_early) override
       EXCLUDES(*log_->mutex);
-  uint64_t queue_marker(ProducerId producer) override EXCLUDES(*log_->mutex);
   void append_together(std::span<Append* const> appends) override EXCLUDES(*log_->mutex);
   Status append_mirrored(LeaderEpoch epoch, Mirrored kind,
                          const std::function<Status(Log&)>& append) override EXCLUDES(*log_->mutex);
@@ -130,7 +130,7 @@ class PartitionMonitor final : public Partition,
   void await_ack(Append& append, Afterwards& after) REQUIRES(*log_->mutex);
   // Runs when a timer of HeldAcks expires.
   void end_holds() EXCLUDES(*log_->mutex);
-  bool has_valid_ticket(const Append& marker) const REQUIRES(*log_->mutex);
+  Result<std::optional<Offset>> check_sender(const Append& append) REQUIRES(*log_->mutex);
   void check_purges(const Read& read, ReadAnswer& answer) REQUIRES(*log_->mutex);
   void update_purge_limit() REQUIRES(*log_->mutex);
   ErrorCode check_epoch(LeaderEpoch asked) const REQUIRES(*log_->mutex);
@@ -160,8 +160,7 @@ class PartitionMonitor final : public Partition,
   mutable MirroredTopics::Cache mirror_ GUARDED_BY(*log_->mutex);
   AppendAdmission admission_ GUARDED_BY(*log_->mutex);
   HandOver hand_over_ GUARDED_BY(*log_->mutex);
-  std::map<ProducerId, uint64_t> marker_tickets_ GUARDED_BY(*log_->mutex);  // of queued markers
-  uint64_t last_marker_ticket_ GUARDED_BY(*log_->mutex) = 0;
+  LeaderFence fence_ GUARDED_BY(*log_->mutex);
   ParkedRequests parked_ GUARDED_BY(*log_->mutex);
   HeldAcks held_acks_ GUARDED_BY(*log_->mutex);
   PartitionFollower follower_;

@@ -443,7 +443,7 @@ TEST(PartitionTest, BatchesBehindOneThatTheFormerLeaderRejectedGetARetriableErro
   for (int32_t sequence : {2, 3}) EXPECT_EQ(produce_sequence(broker, sequence).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER) << sequence;
   for (int32_t sequence : {1, 2, 3}) EXPECT_TRUE(produce_sequence(broker, sequence).ok()) << sequence;
   for (int32_t sequence : {4, 5, 6}) ASSERT_TRUE(produce_sequence(broker, sequence).ok()) << sequence;
-  EXPECT_EQ(produce_sequence(broker, 0).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER) << "no resend helps a retry that is too old";
+  EXPECT_EQ(produce_sequence(broker, 0).code(), ErrorCode::NONE) << "an old retry does not wait";
   EXPECT_EQ(broker.log_end(), Offset(7));
 }
 

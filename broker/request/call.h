@@ -29,6 +29,7 @@ struct Peer {
   std::string software_version;  // the same
   // The principal as releases up to 61bf79a spelled it, if that differs. ACLs, super.users and quotas match either spelling.
   std::string former_principal{};
+  MonoTime connected_at{};  // when this broker accepted the connection
 };
 
 // The body of a response (no header), with the files that fill its holes, one slice a hole in order.
@@ -43,6 +44,8 @@ enum class Departure { half_closed, closed, next_request };
 
 // A reason for Call::close() that is no fault of the peer, so the diagnosis omits it.
 inline constexpr std::string_view kControllerMustRetry = "the controller must repeat its request after this broker has checked that ZooKeeper's data is current";
+// Nor is this one.
+inline constexpr std::string_view kRequestMayBeLate = "its request may be a late copy, so a client that still waits must repeat it on a new connection";
 
 class AppendQueue;
 class FetchMemory;

@@ -55,6 +55,7 @@ void MarkerSender::advance(BrokerId broker) {
     } else if (!has_route) {
       try_later(std::move(entry));
     } else {
+      entry.leader_epoch = partition->leader_epoch;
       sent.push_back(std::move(entry));
     }
   }
@@ -66,6 +67,7 @@ void MarkerSender::advance(BrokerId broker) {
 void MarkerSender::send_request(BrokerId broker, std::vector<Entry> sent) {
   // Entries of a job come side by side, and its partitions sorted by topic; if not, the same marker is named twice, which does no harm.
   std::deque<std::deque<std::vector<PartitionIndex>>> indexes;
+  std::deque<std::vector<LeaderEpoch>> epochs;
   std::deque<std::vector<Marker::WritableTxnMarkerTopic>> topics;
   std::vector<Marker> markers;
   std::vector<TopicPartition> partitions;
@@ -79,13 +81,17 @@ void MarkerSender::send_request(BrokerId broker, std::vector<Entry> sent) {
       marker.producer_epoch = last->order.producer.epoch;
       marker.transaction_result = last->order.commit;
       marker.coordinator_epoch = last->coordinator_epoch.value;
+      marker.transaction_number = last->order.transaction_number;
       topics.emplace_back();
       indexes.emplace_back();
     }
     if (topics.back().empty() || topics.back().back().name != entry.partition.topic) {
       topics.back().push_back({entry.partition.topic, {}});
       indexes.back().emplace_back();
+      epochs.emplace_back();
     }
+    epochs.back().push_back(entry.leader_epoch);
+    topics.back().back().leader_epochs = epochs.back();
     indexes.back().back().push_back(entry.partition.partition);
   }
   for (size_t i = 0; i < markers.size(); ++i) {

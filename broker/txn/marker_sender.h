@@ -51,6 +51,7 @@ class MarkerSender {
     std::shared_ptr<Job> job;
     TopicPartition partition;
     std::optional<MonoTime> unknown_since;
+    LeaderEpoch leader_epoch{};  // of the latest attempt
   };
   struct Queue {
     std::deque<Entry> waiting;

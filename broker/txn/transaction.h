@@ -11,6 +11,7 @@
 
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
+#include "protocol/base/sender.h"
 #include "protocol/base/time.h"
 
 namespace quokka {
@@ -66,13 +67,14 @@ struct InitTransactions {
   int32_t timeout_ms = 0;
   std::optional<TransactionalProducer> expected;  // what the producer is, if it wants to go on after an error (KIP-360)
   std::optional<ProducerId> fresh_id;             // never given out before
+  Sender sender{};
 };
 
 struct EndTransaction {
   std::string id;
   TransactionalProducer producer;
   bool commit = false;
-  MonoTime arrived;  // at this broker
+  Sender sender{};
 };
 
 struct TransactionWrite {
@@ -87,6 +89,7 @@ struct MarkerOrder {
   TransactionalProducer producer;
   bool commit = false;
   std::vector<TopicPartition> partitions;
+  int64_t transaction_number = -1;  // as in WriteTxnMarkers
 };
 
 // In the order of performance.

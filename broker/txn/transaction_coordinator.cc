@@ -30,14 +30,14 @@ void TransactionCoordinator::init(InitTransactions init, TransactionShard::Done 
       [](ErrorCode error, auto answer) { answer({error, {}}); });
 }
 
-void TransactionCoordinator::add_partitions(std::string id, TransactionalProducer producer, std::set<TopicPartition> partitions,
+void TransactionCoordinator::add_partitions(std::string id, TransactionalProducer producer, std::set<TopicPartition> partitions, Sender sender,
                                             TransactionShard::Done done) {
   if (id.empty()) return done({ErrorCode::INVALID_REQUEST, {}});
   const std::string holder = id;
   shards_.with_shard_of(
       holder, std::move(done),
-      [id = std::move(id), producer, partitions = std::move(partitions)](TransactionShard& shard, auto answer) {
-        shard.add_partitions(id, producer, partitions, std::move(answer));
+      [id = std::move(id), producer, partitions = std::move(partitions), sender](TransactionShard& shard, auto answer) {
+        shard.add_partitions(id, producer, partitions, sender, std::move(answer));
       },
       [](ErrorCode error, auto answer) { answer({error, {}}); });
 }

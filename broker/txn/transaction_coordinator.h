@@ -51,7 +51,7 @@ class TransactionCoordinator {
 
   // --- Requests
   void init(InitTransactions init, TransactionShard::Done done);
-  void add_partitions(std::string id, TransactionalProducer producer, std::set<TopicPartition> partitions, TransactionShard::Done done);
+  void add_partitions(std::string id, TransactionalProducer producer, std::set<TopicPartition> partitions, Sender sender, TransactionShard::Done done);
   void end(EndTransaction end, TransactionShard::Done done);
   void verify(std::string id, TransactionalProducer producer, std::vector<TopicPartition> partitions, Function<void(std::vector<ErrorCode>)> done);
   void describe(std::string id, Function<void(Result<TransactionRecord>)> done);

@@ -165,11 +165,6 @@ TransactionEffects TransactionCore::on_end(TransactionRequestId request, const E
     case TransactionStatus::PREPARE_ABORT: return answer(request, ErrorCode::INVALID_TXN_STATE);
   }
   TransactionEffects effects;
-  if (guard_on("A10") && end.arrived < transaction.began) {
-    effects = answer(request, ErrorCode::INVALID_TXN_STATE);
-    effects.notes.push_back("Ignoring an EndTxn request of transactional id " + end.id + ": it arrived before the ongoing transaction began");
-    return effects;
-  }
   decide(effects, end.id, end.commit, transaction.record.producer.epoch, {Pending::Kind::decision, {}, request, {}}, now);
   return effects;
 }

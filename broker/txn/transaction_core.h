@@ -11,7 +11,7 @@
 // nobody is ever given. So is one that exceeds its time-out. A raise that could not be written has not happened and consumes no epoch (KAFKA-9666).
 //
 // The protocol of 3.9 does not say which transaction an EndTxn means, only whose: one that is delayed into the next transaction of the same epoch would
-// decide that (KAFKA-17754). What can be told is refused: an EndTxn that arrived here before the transaction began.
+// decide that (KAFKA-17754). CoordinatorFence keeps such a request from this class.
 #pragma once
 
 #include <map>

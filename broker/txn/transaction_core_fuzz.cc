@@ -78,8 +78,7 @@ class World {
       }
       case 4:
       case 5: {
-        const MonoTime arrived = now().mono - Duration::millis(static_cast<int64_t>(choices_.below(2)) * 10'000);
-        return perform(core_.on_end(ask(), {chosen, producer(chosen), choices_.flip(), arrived}, now()));
+        return perform(core_.on_end(ask(), {chosen, producer(chosen), choices_.flip()}, now()));
       }
       case 6: {
         const auto errors = core_.verify(chosen, producer(chosen), {partition(), partition()});

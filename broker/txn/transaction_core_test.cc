@@ -89,20 +89,6 @@ TEST(TransactionCore, A9AnAdditionIsAnsweredWhenItIsCommitted) {
   EXPECT_EQ(on.error_of(request), ErrorCode::NONE);
 }
 
-TEST(TransactionCore, A10AnEndThatCameBeforeTheTransactionDoesNotDecideIt) {
-  Open on;
-  const MonoTime arrived = on.now.mono;
-  on.advance(5);
-  on.end("t", kFirst, false);
-  while (on.write_marker()) {
-  }
-  on.advance(5);
-  on.add("t", kFirst, {tp("a-0")});
-  EXPECT_EQ(on.error_of(on.end("t", kFirst, true, arrived)), ErrorCode::INVALID_TXN_STATE);
-  EXPECT_EQ(on.core.find("t")->status, TransactionStatus::ONGOING);
-  EXPECT_EQ(on.error_of(on.end("t", kFirst, true)), ErrorCode::NONE);
-}
-
 TEST(TransactionCore, TimeOutsFenceAndClocksThatJumpDoNot) {
   Open on;
   on.now.wall.ms += 3'600'000;

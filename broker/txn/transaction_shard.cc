@@ -33,22 +33,40 @@ TransactionRequestId TransactionShard::keep(Done done) {
 }
 
 void TransactionShard::init(InitTransactions init, Done done) {
-  if (!core_.needs_producer_id(init)) return perform(core_.on_init(keep(std::move(done)), init, now()), false);
+  if (!fence_.admit_init(init.id, core_.find(init.id) != nullptr, init.sender, loop_.now())) return done({kLateRequest, {}});
+  if (!core_.needs_producer_id(init)) {
+    const TransactionRequestId request = keep([this, done = std::move(done)](TransactionAnswer answer) mutable {
+      if (answer.error == ErrorCode::NONE) fence_.on_initialized(answer.producer, loop_.now());
+      done(answer);
+    });
+    return perform(core_.on_init(request, init, now()), false);
+  }
   surroundings_.producer_ids.next([this, init = std::move(init), done = std::move(done)](Result<ProducerId> id) mutable {
     loop_.post([this, id = std::move(id), init = std::move(init), done = std::move(done)]() mutable {
       if (!id) return done({id.code(), {}});
       if (const ErrorCode error = readiness(); error != ErrorCode::NONE) return done({error, {}});
       init.fresh_id = *id;
-      perform(core_.on_init(keep(std::move(done)), init, now()), false);
+      this->init(std::move(init), std::move(done));
     });
   });
 }
 
-void TransactionShard::add_partitions(const std::string& id, TransactionalProducer producer, const std::set<TopicPartition>& partitions, Done done) {
+// The core rejects the requests of any producer but the current one.
+bool TransactionShard::admit(const std::string& id, TransactionalProducer producer, Sender sender) {
+  const TransactionRecord* record = core_.find(id);
+  return record == nullptr || record->producer != producer || fence_.admit(producer, sender, loop_.now());
+}
+
+void TransactionShard::add_partitions(const std::string& id, TransactionalProducer producer, const std::set<TopicPartition>& partitions, Sender sender,
+                                      Done done) {
+  if (!admit(id, producer, sender)) return done({kLateRequest, {}});
   perform(core_.on_add_partitions(keep(std::move(done)), id, producer, partitions, now()), false);
 }
 
-void TransactionShard::end(const EndTransaction& end, Done done) { perform(core_.on_end(keep(std::move(done)), end, now()), false); }
+void TransactionShard::end(const EndTransaction& end, Done done) {
+  if (!admit(end.id, end.producer, end.sender)) return done({kLateRequest, {}});
+  perform(core_.on_end(keep(std::move(done)), end, now()), false);
+}
 
 void TransactionShard::verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
                               Function<void(std::vector<ErrorCode>)> done) {
@@ -104,6 +122,7 @@ void TransactionShard::perform(TransactionEffects effects, bool settled) {
   for (MarkerOrder& order : effects.markers) {
     if (!coordinating_) break;
     const uint64_t number = order.number;
+    order.transaction_number = journal_.applied_end().value;
     surroundings_.markers.send(std::move(order), journal_.epoch(), coordinating_->ticket(), [this, number](const TopicPartition& partition) {
       loop_.post([this, number, partition] { perform(core_.on_marker_written(number, partition, now()), true); });
     });
@@ -151,6 +170,7 @@ void TransactionShard::apply(const JournalRecord& record) {
 
 void TransactionShard::on_loaded() {
   coordinating_.emplace(loop_);
+  fence_.on_loaded(loop_.now(), core_.size() > 0);
   await_commit([this] { perform(core_.on_recovered(now()), true); });
 }
 

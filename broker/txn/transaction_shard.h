@@ -9,6 +9,7 @@
 
 #include "broker/journal/journal.h"
 #include "broker/peers/producer_ids.h"
+#include "broker/txn/coordinator_fence.h"
 #include "broker/txn/marker_sender.h"
 #include "broker/txn/transaction_core.h"
 
@@ -29,7 +30,7 @@ class TransactionShard final : public JournalState {
   // --- Requests; the shard is ready. Each `done` is called once, perhaps at once, with what is committed only.
   using Done = Function<void(TransactionAnswer)>;
   void init(InitTransactions init, Done done);
-  void add_partitions(const std::string& id, TransactionalProducer producer, const std::set<TopicPartition>& partitions, Done done);
+  void add_partitions(const std::string& id, TransactionalProducer producer, const std::set<TopicPartition>& partitions, Sender sender, Done done);
   void end(const EndTransaction& end, Done done);
   void verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
               Function<void(std::vector<ErrorCode>)> done);
@@ -47,6 +48,7 @@ class TransactionShard final : public JournalState {
 
  private:
   TransactionTime now() const { return {loop_.now(), loop_.wall_now()}; }
+  bool admit(const std::string& id, TransactionalProducer producer, Sender sender);
   TransactionRequestId keep(Done done);
   // `settled`: the answers are about what is known to be committed.
   void perform(TransactionEffects effects, bool settled);
@@ -60,6 +62,7 @@ class TransactionShard final : public JournalState {
   const TopicPartition partition_;
   const Surroundings surroundings_;
   TransactionCore core_;
+  CoordinatorFence fence_;
   Journal journal_;
   std::optional<Scope> coordinating_;  // for as long as this load lasts
   TransactionRequestId next_request_ = 1;

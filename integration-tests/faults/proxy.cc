@@ -110,6 +110,7 @@ void Proxy::run() {
     for (Link& link : links_) {
       if (link.is_held && to_release_) let_go(link, *std::exchange(to_release_, std::nullopt));
       read_client(link);
+      if (link.is_held && link.client_ended) was_given_up_ = true;
       read_broker(link);
       if (link.silent) continue;
       if (manners_.clogged) {
@@ -189,6 +190,7 @@ void Proxy::take_requests(Link& link) {
 void Proxy::read_broker(Link& link) {
   if (link.broker_ended || link.down.size() >= pieces_max) return;
   auto bytes = read_some(link.broker);
+  if (link.stays && (!bytes || !bytes->empty())) was_handled_ = true;
   if (!bytes) {
     link.broker_ended = true;
     return;

@@ -38,6 +38,8 @@ class Proxy {
   // The next request of this key that has these bytes in it is held back, and what comes behind it on its connection; also when the client closes.
   void hold_next(int16_t api_key, std::string mark);
   bool holds() const { return holds_; }
+  bool was_given_up() const { return was_given_up_; }  // Its client has closed the connection.
+  bool was_handled() const { return was_handled_; }    // The broker has responded to it, or closed the connection.
   // Passes it on. `and_close`: the end of the connection comes with it, as from a client that gave up long ago; else the connection stays.
   void release(bool and_close);
 
@@ -71,7 +73,7 @@ class Proxy {
   const int broker_port_;
   int listener_ = -1;
   Counts counts_;
-  std::atomic<bool> enough_{false}, holds_{false};
+  std::atomic<bool> enough_{false}, holds_{false}, was_given_up_{false}, was_handled_{false};
   std::mutex mutex_;
   Manners manners_;                 // under the mutex, as are the next
   std::optional<std::pair<int16_t, std::string>> to_hold_;

@@ -87,7 +87,7 @@ void HeldRequest::run(Scene& scene) {
     hold_produce(scene);
 }
 
-// The first transaction's commit arrives within the second, which is then aborted, or was committed by it.
+// The first transaction's commit arrives within the second, which is then aborted.
 void HeldRequest::hold_end(Scene& scene) {
   RawTransactions client(scene.cluster().bootstrap(), transactional_id, transactional_topic);
   client.init();
@@ -105,19 +105,9 @@ void HeldRequest::hold_end(Scene& scene) {
   const std::string state = client.state();
   scene.took_effect(fmt::format("an EndTxn came within the next transaction, which is in state {} then", state));
   const ErrorCode third = client.produce("three", 2), aborted = client.end(false);
-  if (and_close_) {
-    scene.require(state == "Ongoing" && third == ErrorCode::NONE && aborted == ErrorCode::NONE,
-                  fmt::format("an EndTxn whose client has gone was executed: a produce is answered {}, the abort {}", name(third), name(aborted)));
-    return require_committed(scene, {"one"});
-  }
-  scene.require(state == "CompleteCommit" && third != ErrorCode::NONE && aborted == ErrorCode::INVALID_TXN_STATE,
-                fmt::format("state {}, a produce is answered {}, the abort {}", state, name(third), name(aborted)));
-  require_committed(scene, {"one", "two"});
-  // And it goes on.
-  client.init();
-  client.add_partition();
-  scene.require(client.produce("four", 0) == ErrorCode::NONE && client.end(true) == ErrorCode::NONE, "the producer does not go on");
-  require_committed(scene, {"one", "two", "four"});
+  scene.require(state == "Ongoing" && third == ErrorCode::NONE && aborted == ErrorCode::NONE,
+                fmt::format("an EndTxn whose client has gone was executed: a produce is answered {}, the abort {}", name(third), name(aborted)));
+  require_committed(scene, {"one"});
 }
 
 // A record of a transaction that was aborted arrives within the second, which is committed.
@@ -134,9 +124,15 @@ void HeldRequest::hold_produce(Scene& scene) {
   before.release(and_close_);
   scene.run_on(2000);
   scene.took_effect("a Produce of an aborted transaction came within the next");
-  const ErrorCode next = client.produce("two", and_close_ ? 0 : 1);
+  client.reconnect();
+  ErrorCode next = client.produce("two", and_close_ ? 0 : 1);
+  if (next == ErrorCode::UNKNOWN_PRODUCER_ID && !and_close_) {
+    client.init();
+    client.add_partition();
+    next = client.produce("two", 0);
+  }
   scene.require(next == ErrorCode::NONE && client.end(true) == ErrorCode::NONE, fmt::format("the second transaction's record is answered {}", name(next)));
-  require_committed(scene, and_close_ ? Values{"two"} : Values{"late", "two"});
+  require_committed(scene, {"two"});
 }
 
 }  // namespace quokka

@@ -43,7 +43,7 @@ class SlowNetwork final : public ProxyFault {  // F12
 };
 
 // F13: a request of a transaction reaches the broker when its client has given it up and is in the next transaction of the same epoch. What holds is said in
-// docs/internals/transactions.md, "Fencing".
+// docs/internals/late-requests.md.
 class HeldRequest final : public ProxyFault {
  public:
   // `and_close`: the broker can see that the client has gone.

@@ -43,8 +43,8 @@ class BrokerServer::Connection : public std::enable_shared_from_this<Connection>
     Response response;
   };
 
-  Connection(BrokerServer& server, uint64_t id, Loop& loop, std::unique_ptr<Stream> stream, std::string peer)
-      : server_(server), id_(id), loop_(loop), stream_(std::move(stream)), peer_(std::move(peer)) {}
+  Connection(BrokerServer& server, uint64_t id, Loop& loop, std::unique_ptr<Stream> stream, std::string peer, MonoTime connected_at)
+      : server_(server), id_(id), loop_(loop), stream_(std::move(stream)), peer_(std::move(peer)), connected_at_(connected_at) {}
 
   void read_more() {
     stream_->read_some(buffer_, [weak = weak_from_this()](Result<size_t> got) {
@@ -118,6 +118,7 @@ class BrokerServer::Connection : public std::enable_shared_from_this<Connection>
   Loop& loop_;
   std::unique_ptr<Stream> stream_;  // none once closed
   const std::string peer_;
+  const MonoTime connected_at_;
   std::vector<uint8_t> buffer_ = std::vector<uint8_t>(16 << 10);
   std::vector<uint8_t> frame_;
   RequestOrder order_;
@@ -147,6 +148,7 @@ class BrokerServer::ServedCall final : public Call {
     on_response_(*this, response);
     settle({Connection::Outcome::Kind::answer, std::move(response)});
   }
+  void answer_and_close(Response, std::string_view why) override { close(why); }  // The reset overtakes the response.
   void answer_nothing() override { settle({Connection::Outcome::Kind::nothing, {}}); }
   void close(std::string_view why) override {
     log_warn("a call of {} ends its connection: {}", exchange_->head.client_id, why);
@@ -198,6 +200,7 @@ void BrokerServer::Connection::cut_frames() {
     exchange->loop = &loop_;
     exchange->arrived = loop_.now();
     exchange->peer.address = peer_;
+    exchange->peer.connected_at = connected_at_;
     exchange->peer.listener = server_.inter_broker_;
     exchange->peer.principal = "User:ANONYMOUS";
     exchange->peer.inter_broker = true;
@@ -304,7 +307,7 @@ Result<std::vector<ListenerEndpoint>> BrokerServer::listen(const Listeners& list
 
 void BrokerServer::start() {
   network_.open_door(host_, {[this]() -> Loop& { return *loops_[next_loop_++ % loops_.size()]; },
-                             [this](Loop& loop, std::unique_ptr<Stream> stream, const std::string& peer) { accept(loop, std::move(stream), peer); }});
+                             [this](Loop& loop, std::unique_ptr<Stream> stream, const std::string& peer, MonoTime at) { accept(loop, std::move(stream), peer, at); }});
 }
 
 void BrokerServer::admit_clients() {
@@ -321,10 +324,10 @@ bool BrokerServer::admits(int16_t api_key) const {
   return admitted_.contains(api_key) && !(holds_heartbeats_ && api_key == static_cast<int16_t>(ApiKey::PEER_HEARTBEAT));
 }
 
-void BrokerServer::accept(Loop& loop, std::unique_ptr<Stream> stream, const std::string& peer) {
+void BrokerServer::accept(Loop& loop, std::unique_ptr<Stream> stream, const std::string& peer, MonoTime connected_at) {
   if (stopped_) return;
   const uint64_t id = next_connection_++;
-  const auto connection = std::make_shared<Connection>(*this, id, loop, std::move(stream), peer);
+  const auto connection = std::make_shared<Connection>(*this, id, loop, std::move(stream), peer, connected_at);
   connections_.emplace(id, connection);
   connection->read_more();
 }

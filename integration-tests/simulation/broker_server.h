@@ -38,7 +38,7 @@ class BrokerServer final : public CallSource {
   using ConnectionPtr = std::shared_ptr<Connection>;
 
   bool admits(int16_t api_key) const;
-  void accept(Loop& loop, std::unique_ptr<Stream> stream, const std::string& peer);
+  void accept(Loop& loop, std::unique_ptr<Stream> stream, const std::string& peer, MonoTime connected_at);
   void forget(uint64_t id);
 
   Network& network_;

@@ -229,7 +229,7 @@ void Producer::obtain_id() {
     }
     producer_id_ = answer->message.producer_id;
     producer_epoch_ = answer->message.producer_epoch;
-    if (!std::exchange(producing_, true)) produce_later();
+    produce_later();
   });
 }
 
@@ -238,6 +238,7 @@ void Producer::produce_later() {
     if (finishing_) return;
     const int partition = static_cast<int>(draw().between(0, shape_.partitions - 1));
     if (lanes_[partition].batches.size() < 20 && (producer_id_.value >= 0 || !settings_.idempotent)) make_batch(partition);
+    if (settings_.overtakes && lanes_[partition].in_flight >= settings_.in_flight_max) refresh();
     send_more(partition);
     produce_later();
   });
@@ -269,16 +270,19 @@ void Producer::make_batch(int partition) {
 
 void Producer::send_more(int partition) {
   Lane& lane = lanes_[partition];
-  if (lane.pausing || (lane.recovering && lane.in_flight > 0) || lane.batches.empty()) return;
+  if (lane.pausing || (lane.recovering && lane.in_flight > 0 && !settings_.overtakes) || lane.batches.empty()) return;
   const int leader = leader_of(partition);
   if (leader == 0) return send_after_pause(partition);
   // What is in flight at one broker is answered before another one is asked: else the second could be given a later batch first.
-  if (lane.in_flight > 0 && leader != lane.leader) return;
+  if (lane.in_flight > 0 && leader != lane.leader && !settings_.overtakes) return;
   lane.leader = leader;
   lane.recovering = false;
   for (const BatchPtr& batch : lane.batches) {
-    if (lane.in_flight >= settings_.in_flight_max) return;
-    if (!batch->in_flight) send_batch(partition, batch);
+    if (batch->in_flight) continue;
+    const auto is_at_leader = [leader](const BatchPtr& each) { return each->in_flight && each->broker == leader; };
+    if (std::cmp_greater_equal(std::ranges::count_if(lane.batches, is_at_leader), settings_.in_flight_max)) return;
+    if (settings_.overtakes && batch->sends > 0 && batch != lane.batches.front()) return;
+    send_batch(partition, batch);
   }
 }
 
@@ -289,6 +293,8 @@ void Producer::send_batch(int partition, const BatchPtr& batch) {
     ++resent_;
   }
   batch->in_flight = true;
+  batch->broker = lanes_[partition].leader;
+  batch->was_first = batch == lanes_[partition].batches.front();
   batch->sent_in = settings_.leads(name_of(partition), lanes_[partition].leader);
   ++lanes_[partition].in_flight;
   using Topic = ProduceRequest::TopicProduceData;
@@ -313,25 +319,19 @@ void Producer::on_answer(int partition, const BatchPtr& batch, ErrorCode error, 
   Lane& lane = lanes_[partition];
   batch->in_flight = false;
   --lane.in_flight;
-  if (std::find(lane.batches.begin(), lane.batches.end(), batch) == lane.batches.end()) {  // of an id that was given up
-    if (lane.in_flight == 0) send_after_pause(partition);
-    return;
-  }
-  if (error == ErrorCode::NOT_LEADER_OR_FOLLOWER && base.value < 0 && batch->sent_in.value >= 0 &&
-      settings_.leads(name_of(partition), lane.leader) == batch->sent_in)
-    ++batch->sends_not_appended;
   switch (error) {
     case ErrorCode::NONE:
     case ErrorCode::DUPLICATE_SEQUENCE_NUMBER: acknowledge(partition, batch, error == ErrorCode::NONE ? base : Offset()); break;
     case ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER:
     case ErrorCode::UNKNOWN_PRODUCER_ID:
       // Who was deposed and does not know it yet does not know the last batches either.
-      if (lane.batches.front() != batch || batch->sent_in.value < 0 || settings_.leads(name_of(partition), lane.leader) != batch->sent_in) {
+      if (!batch->was_first || batch->sent_in.value < 0 || settings_.leads(name_of(partition), batch->broker) != batch->sent_in) {
         lane.recovering = true;
         refresh();
         break;
       }
-      return on_sequence_refused(partition, batch, error);
+      return history_.violated(fmt::format("{}: {} was refused with {}, although all before it are acknowledged", name_of(partition).str(),
+                                           batch->ids.front().str(), name(error)));
     case ErrorCode::INVALID_PRODUCER_EPOCH:
     case ErrorCode::CORRUPT_MESSAGE:
     case ErrorCode::INVALID_RECORD:
@@ -344,23 +344,7 @@ void Producer::on_answer(int partition, const BatchPtr& batch, ErrorCode error, 
       break;
   }
   if (!lane.recovering) return send_more(partition);
-  if (lane.in_flight == 0) send_after_pause(partition);
-}
-
-// All before it are acknowledged. If it was sent before, with others behind it, it may have been appended: a broker that has loaded its state from a
-// snapshot remembers only the last batch of a producer (the file has room for one), as Kafka's does, and takes an older one for a gap. A client begins
-// anew then; what became of its unanswered batches it cannot know.
-void Producer::on_sequence_refused(int partition, const BatchPtr& batch, ErrorCode error) {
-  if (batch->sends - batch->sends_not_appended == 1 || settings_.in_flight_max == 1)
-    return history_.violated(fmt::format("{}: {} was refused with {}, although all before it are acknowledged", name_of(partition).str(),
-                                         batch->ids.front().str(), name(error)));
-  ++ids_given_up_;
-  for (auto& [index, lane] : lanes_) {
-    lane.batches.clear();
-    lane.next_sequence = 0;
-  }
-  producer_id_ = {};
-  obtain_id();
+  if (lane.in_flight == 0 || settings_.overtakes) send_after_pause(partition);
 }
 
 void Producer::send_after_pause(int partition) {

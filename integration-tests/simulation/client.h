@@ -109,6 +109,7 @@ class Producer final : public Client {
   struct Settings {
     bool idempotent = true;  // with acks=all; else acks=1 without sequences
     size_t in_flight_max = 5;
+    bool overtakes = false;  // As Java does, it sends to a new leader while batches are unanswered at the old one.
     Duration pause_max = Duration::millis(300);
     // The epoch in which the broker leads, as ZooKeeper has it; -1 it does not.
     std::function<LeaderEpoch(const TopicPartition&, int broker)> leads;
@@ -121,7 +122,6 @@ class Producer final : public Client {
   void finish() { finishing_ = true; }
   bool is_done() const;
   uint64_t resent() const { return resent_; }
-  uint64_t ids_given_up() const { return ids_given_up_; }
 
  private:
   struct Batch {
@@ -130,7 +130,8 @@ class Producer final : public Client {
     int32_t sequence = -1;
     bool in_flight = false;
     int sends = 0;
-    int sends_not_appended = 0;  // that the leader rejected while it waited for an earlier batch
+    int broker = 0;
+    bool was_first = false;  // All earlier batches were acknowledged when it was last sent.
     LeaderEpoch sent_in;  // the receiver's, at the last time
   };
   using BatchPtr = std::shared_ptr<Batch>;
@@ -152,7 +153,6 @@ class Producer final : public Client {
   void send_after_pause(int partition);
   void send_batch(int partition, const BatchPtr& batch);
   void on_answer(int partition, const BatchPtr& batch, ErrorCode error, Offset base);
-  void on_sequence_refused(int partition, const BatchPtr& batch, ErrorCode error);
   void acknowledge(int partition, const BatchPtr& batch, Offset base);
 
   const Settings settings_;
@@ -161,10 +161,8 @@ class Producer final : public Client {
   ProducerId producer_id_;
   ProducerEpoch producer_epoch_{0};
   std::map<int, Lane> lanes_;
-  bool producing_ = false;
   bool finishing_ = false;
   uint64_t resent_ = 0;
-  uint64_t ids_given_up_ = 0;
 };
 
 // Reads every partition from the beginning, and sees that nothing it was shown changes.

@@ -27,7 +27,7 @@ constexpr int kProcesses = 2;
 
 // What one process tells about one seed, as it goes through the pipe.
 struct Told {
-  uint64_t seed, events, fingerprint, simulated_us, acknowledged, acknowledged_unpromised, lost_unpromised, resent, ids_given_up, leader_epochs,
+  uint64_t seed, events, fingerprint, simulated_us, acknowledged, acknowledged_unpromised, lost_unpromised, resent, late_requests, leader_epochs,
       transactions_committed, transactions_aborted, transactions_unknown, group_generations, group_commits, balancer_moves,
       failure_reports, deposed_controllers;
   std::array<uint64_t, kFaults> faults;
@@ -37,7 +37,7 @@ struct Told {
 
 Told told_of(const RunReport& report) {
   Told told{report.seed,    report.events,       report.fingerprint, static_cast<uint64_t>(report.simulated.us), report.acknowledged,
-            report.acknowledged_unpromised, report.lost_unpromised, report.resent, report.ids_given_up, static_cast<uint64_t>(report.leader_epochs),
+            report.acknowledged_unpromised, report.lost_unpromised, report.resent, report.late_requests, static_cast<uint64_t>(report.leader_epochs),
             report.transactions_committed, report.transactions_aborted, report.transactions_unknown, report.group_generations, report.group_commits, report.balancer_moves,
             report.failure_reports, report.deposed_controllers, report.faults, report.queue, {}};
   const std::string violation = report.violation.value_or("");
@@ -122,7 +122,7 @@ int sum_up(const Options& options, int from) {
     sum.acknowledged_unpromised += told.acknowledged_unpromised;
     sum.lost_unpromised += told.lost_unpromised;
     sum.resent += told.resent;
-    sum.ids_given_up += told.ids_given_up;
+    sum.late_requests += told.late_requests;
     sum.leader_epochs += told.leader_epochs;
     sum.transactions_committed += told.transactions_committed;
     sum.transactions_aborted += told.transactions_aborted;
@@ -138,8 +138,8 @@ int sum_up(const Options& options, int from) {
   std::printf("%" PRIu64 " seeds, %zu violated; %.1f simulated hours, %" PRIu64 " events\n", seeds, violations.size(),
               static_cast<double>(sum.simulated_us) / 3.6e9, sum.events);
   std::printf("records acknowledged: %" PRIu64 " with acks=all, %" PRIu64 " with acks=1 of which %" PRIu64 " are gone; batches sent again %" PRIu64
-              ", producer ids given up %" PRIu64 ", leader epochs %" PRIu64 "\n",
-              sum.acknowledged, sum.acknowledged_unpromised, sum.lost_unpromised, sum.resent, sum.ids_given_up, sum.leader_epochs);
+              ", late requests %" PRIu64 ", leader epochs %" PRIu64 "\n",
+              sum.acknowledged, sum.acknowledged_unpromised, sum.lost_unpromised, sum.resent, sum.late_requests, sum.leader_epochs);
   std::printf("balancer: %" PRIu64 " moves\n", sum.balancer_moves);
   std::printf("failover: %" PRIu64 " failure reports, %" PRIu64 " controllers deposed\n", sum.failure_reports, sum.deposed_controllers);
   std::printf("transactions: %" PRIu64 " committed, %" PRIu64 " aborted, %" PRIu64 " whose end was not told\n", sum.transactions_committed,

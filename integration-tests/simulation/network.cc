@@ -27,12 +27,14 @@ struct Network::Link {
   struct Packet {
     std::vector<uint8_t> bytes;
     bool fin = false;
+    MonoTime sent{};
   };
   uint64_t id = 0;
   End ends[2];  // 0 connected, 1 accepted
   std::deque<Packet> under_way[2];  // from 0, from 1
   MonoTime last_arrival[2]{};
   MonoTime held_until[2]{};
+  bool awaits_close = false;  // of the end that connected
 };
 
 class Network::EndStream final : public Stream {
@@ -119,8 +121,8 @@ void Network::knock(std::shared_ptr<Connected> done, std::string from, Loop& loo
     Loop& theirs = door->second.pick_loop();
     link->ends[1].loop = &theirs;
     links_.emplace(link->id, link);
-    theirs.post([accept = door->second.accept, &theirs, from, stream = std::unique_ptr<Stream>(new EndStream(*this, link, 1))]() mutable {
-      accept(theirs, std::move(stream), from);
+    theirs.post([accept = door->second.accept, &theirs, from, now = theirs.now(), stream = std::unique_ptr<Stream>(new EndStream(*this, link, 1))]() mutable {
+      accept(theirs, std::move(stream), from, now);
     });
     answer(std::unique_ptr<Stream>(new EndStream(*this, link, 0)));
   });
@@ -128,7 +130,10 @@ void Network::knock(std::shared_ptr<Connected> done, std::string from, Loop& loo
 
 void Network::send(const LinkPtr& link, int from, std::vector<uint8_t> bytes, bool fin) {
   if (link->ends[from].vanished) return;
-  link->under_way[from].push_back({std::move(bytes), fin});
+  if (const auto delayed = delayed_apis_.find(from == 0 && bytes.size() >= 6 ? load_be<int16_t>(bytes.data() + 4) : int16_t{-1});
+      delayed != delayed_apis_.end() && agenda_.draw.one_in(delayed->second))
+    link->awaits_close = true;
+  link->under_way[from].push_back({std::move(bytes), fin, agenda_.now()});
   MonoTime& last = link->last_arrival[from];
   last = std::max(last, agenda_.now() + latency());
   agenda_.at(last, [this, link, from] { arrive(link, from); });
@@ -139,7 +144,7 @@ void Network::arrive(const LinkPtr& link, int from) {
   if (link->under_way[from].empty()) return;
   End& sender = link->ends[from];
   End& receiver = link->ends[1 - from];
-  if (is_cut(sender.host, receiver.host) || agenda_.now() < link->held_until[from]) return;
+  if (is_cut(sender.host, receiver.host) || agenda_.now() < link->held_until[from] || (from == 0 && link->awaits_close)) return;
   if (!blocks_.empty() && blocks_.contains({link->ends[0].host, link->ends[1].host})) return;
   Link::Packet packet = std::move(link->under_way[from].front());
   link->under_way[from].pop_front();
@@ -193,6 +198,11 @@ void Network::on_end_closed(const LinkPtr& link, int end) {
   self.closed = true;
   self.on_read = nullptr;
   self.on_written = nullptr;
+  if (end == 0 && std::exchange(link->awaits_close, false)) {
+    ++late_requests_;
+    hold(link, 0, agenda_.now() + agenda_.draw.span({}, Duration::seconds(agenda_.draw.one_in(10) ? 180 : 5)));
+    link->last_arrival[0] = link->last_arrival[0] + agenda_.draw.span({}, Duration::seconds(1));
+  }
   if (!self.broken) send(link, end, {}, true);
   if (link->ends[1 - end].closed) links_.erase(link->id);
 }
@@ -206,11 +216,19 @@ void Network::mend(const std::string& from, const std::string& to) {
   }
 }
 
-// Schedules one delivery for each packet that was held. A surplus delivery does nothing.
 void Network::resume(const LinkPtr& link, int from) {
+  if (link->under_way[from].empty()) return;
+  MonoTime next = backs_off_ ? link->under_way[from].front().sent : agenda_.now();
+  for (Duration timeout = Duration::millis(200); next < agenda_.now(); timeout = std::min(timeout + timeout, Duration::seconds(120))) next = next + timeout;
+  hold(link, from, std::max(next, link->held_until[from]));
+}
+
+// Schedules one delivery for each packet that was held. A surplus delivery does nothing.
+void Network::hold(const LinkPtr& link, int from, MonoTime until) {
+  link->held_until[from] = until;
   for (size_t i = link->under_way[from].size(); i > 0; --i) {
     MonoTime& last = link->last_arrival[from];
-    last = std::max(last, agenda_.now() + latency());
+    last = std::max(last, until + latency());
     agenda_.at(last, [this, link, from] { arrive(link, from); });
   }
 }
@@ -237,6 +255,13 @@ void Network::mend_all() {
   for (const auto& [from, to] : cuts) mend(from, to);
   const auto blocks = blocks_;
   for (const auto& [hosts, how] : blocks) unblock(hosts.first, hosts.second);
+  delayed_apis_.clear();
+  for (const auto& [id, link] : links_)
+    for (int end : {0, 1})
+      if (!link->ends[0].closed && ((end == 0 && std::exchange(link->awaits_close, false)) || (backs_off_ && link->held_until[end] > agenda_.now()))) {
+        link->last_arrival[end] = agenda_.now();
+        hold(link, end, agenda_.now());
+      }
 }
 
 bool Network::reset_one(const std::string& a, const std::string& b, bool late) {

@@ -11,6 +11,7 @@
 
 #include "integration-tests/simulation/machine.h"
 #include "protocol/client/stream.h"
+#include "protocol/messages/api_table.h"
 
 namespace quokka::simulation {
 
@@ -19,7 +20,7 @@ class Network {
   // Who listens on a machine: picks the loop of a new connection, then gets it there.
   struct Door {
     std::function<Loop&()> pick_loop;
-    std::function<void(Loop&, std::unique_ptr<Stream>, const std::string& peer)> accept;
+    std::function<void(Loop&, std::unique_ptr<Stream>, const std::string& peer, MonoTime connected_at)> accept;
   };
 
   explicit Network(Agenda& agenda) : agenda_(agenda) {}
@@ -41,7 +42,13 @@ class Network {
   enum class Block { drop, reject };
   void block(const std::string& from, const std::string& to, Block how);
   void unblock(const std::string& from, const std::string& to);
-  // Ends all cuts and blocks.
+  // From now on, packets that have waited in a cut arrive only at their next retransmission, whose timeout doubles each time.
+  void back_off_retransmissions() { backs_off_ = true; }
+  // One in so many requests of this API is held until its sender has closed the connection, and for up to minutes after that. As behind a proxy,
+  // neither a reset nor the end of the stream overtakes it.
+  void delay_requests(ApiKey api, int64_t one_in) { delayed_apis_[static_cast<int16_t>(api)] = one_in; }
+  uint64_t late_requests() const { return late_requests_; }
+  // Ends all cuts, blocks and delays, except those of closed connections.
   void mend_all();
   bool has_cuts() const { return !cuts_.empty(); }
   // One of the connections between the two, if there is one. With `late` only the side that connected sees it end; what that side had sent still arrives,
@@ -70,6 +77,7 @@ class Network {
   void serve_reader(const LinkPtr& link, int end);
   void on_end_closed(const LinkPtr& link, int end);
   Duration latency();
+  void hold(const LinkPtr& link, int from, MonoTime until);
 
   Agenda& agenda_;
   std::map<std::string, Door> doors_;
@@ -77,6 +85,9 @@ class Network {
   std::map<std::pair<std::string, std::string>, Block> blocks_;
   std::set<std::string> gone_;
   std::map<uint64_t, LinkPtr> links_;  // by number, so that nothing depends on addresses
+  bool backs_off_ = false;
+  std::map<int16_t, int64_t> delayed_apis_;
+  uint64_t late_requests_ = 0;
   uint64_t next_link_ = 1;
   uint64_t bytes_delivered_ = 0;
 };

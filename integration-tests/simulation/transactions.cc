@@ -185,7 +185,7 @@ void TransactionWriter::make(Batch& batch) {
 }
 
 void TransactionWriter::produce() {
-  if (next_batch_ == batches_.size()) return end();
+  if (next_batch_ == batches_.size()) return after(draw().span({}, Duration::millis(draw().one_in(3) ? 1000 : 1)), [this] { end(); });
   Batch& batch = batches_[next_batch_];
   const int leader = leader_of(batch.partition);
   if (leader == 0) return later([this] { produce(); });
@@ -210,6 +210,11 @@ void TransactionWriter::produce() {
     }
     if (!is_temporary(error)) return give_up(false);
     refresh();
+    if (draw().one_in(3)) {
+      sequences_[batches_[next_batch_].partition] -= static_cast<int32_t>(batches_[next_batch_].count);
+      commits_ = false;
+      return end();
+    }
     later([this] { produce(); });
   });
   dies();
@@ -225,17 +230,18 @@ void TransactionWriter::end() {
   request.producer_id = producer_id_;
   request.producer_epoch = producer_epoch_;
   request.committed = commits_;
-  ask<EndTxnResponse>(broker, request, 3, [this](auto answer) { on_end(answer ? answer->message.error_code : answer.code(), answer.ok()); });
+  ask<EndTxnResponse>(broker, request, 3, [this](auto answer) { on_end(answer ? answer->message.error_code : answer.code()); });
   dies();
 }
 
-void TransactionWriter::on_end(ErrorCode error, bool answered) {
+void TransactionWriter::on_end(ErrorCode error) {
   if (error == ErrorCode::NONE) {
     transactions_.on_outcome({number_, transaction_}, commits_ ? TransactionHistory::Outcome::COMMITTED : TransactionHistory::Outcome::ABORTED);
     idle_ = true;
     return begin();
   }
-  if (!answered || !is_temporary(error)) return give_up(false);
+  if (error == ErrorCode::INVALID_TXN_STATE) return history_.violated(key() + ": its transaction has already ended in the other way");
+  if (!is_temporary(error)) return give_up(false);
   forget_coordinator();
   later([this] { end(); });
 }

@@ -1,7 +1,7 @@
 // Transactions in the simulated cluster: who writes them to a topic of their own, who reads what is committed there, and whether the two agree.
 //
-// A writer asks one thing at a time. After an answer to EndTxn that never came it raises its epoch before it goes on: then a late one cannot decide the
-// next transaction, which the protocol does not rule out otherwise.
+// A writer asks one thing at a time. As librdkafka does, it repeats an EndTxn that has timed out, and reuses the sequence numbers of a batch
+// that an abort has discarded, both without a new epoch.
 #pragma once
 
 #include <cstdint>
@@ -73,7 +73,7 @@ class TransactionWriter final : public CoordinatedClient {
   void produce();
   void make(Batch& batch);
   void end();
-  void on_end(ErrorCode error, bool answered);
+  void on_end(ErrorCode error);
   // The transaction is over, as far as this writer is concerned; it goes on with a higher epoch. `anew`: as another process of the same id.
   void give_up(bool anew);
   // Now and then the writer dies, and another one takes its id.

@@ -52,6 +52,13 @@ Properties properties_of(int id, bool has_two_disks, bool is_automatic) {
   };
 }
 
+void delay_requests(Network& network) {
+  using enum ApiKey;
+  for (const ApiKey api : {INIT_PRODUCER_ID, END_TXN}) network.delay_requests(api, 15);
+  for (const ApiKey api : {ADD_PARTITIONS_TO_TXN, WRITE_TXN_MARKERS, OFFSET_COMMIT}) network.delay_requests(api, 60);
+  for (const ApiKey api : {PRODUCE, LEADER_AND_ISR, STOP_REPLICA, UPDATE_METADATA, ALTER_PARTITION}) network.delay_requests(api, 150);
+}
+
 }  // namespace
 
 const char* name(Fault fault) {
@@ -206,6 +213,7 @@ void World::begin() {
       Producer::Settings settings;
       settings.idempotent = i == 0 || !agenda_.draw.one_in(4);
       settings.in_flight_max = static_cast<size_t>(agenda_.draw.between(1, 5));
+      settings.overtakes = settings.idempotent && settings.in_flight_max > 1 && (settings_.seed / 2 + static_cast<uint64_t>(i)) % 2 == 0;
       settings.pause_max = agenda_.draw.span(Duration::millis(40), Duration::millis(600));
       if (is_planned() && i > 0) {
         settings.idempotent = false;
@@ -683,6 +691,8 @@ RunReport World::run() {
   if (!history_.violation() && history_.acknowledged() <= 10) history_.violated("liveness: a healthy cluster acknowledges nothing");
   if (settings_.decommissions && !history_.violation()) begin_decommission();
   disturbing_ = true;
+  network_.back_off_retransmissions();
+  if (std::ranges::count(chosen_, Fault::late_reset) > 0) delay_requests(network_);
   if (store_) store_->disturb();
   disturb_later();
   const MonoTime began = agenda_.now();
@@ -703,8 +713,8 @@ RunReport World::run() {
   report.lost_unpromised = history_.lost_unpromised();
   for (const auto& each : producers_) {
     report.resent += each->resent();
-    report.ids_given_up += each->ids_given_up();
   }
+  report.late_requests = network_.late_requests();
   for (const auto& [partition, state] : observer_.states()) report.leader_epochs += state.leader_epoch.value;
   if (transactions_) {
     using Outcome = TransactionHistory::Outcome;

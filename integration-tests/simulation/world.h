@@ -79,7 +79,7 @@ struct RunReport {
   uint64_t acknowledged_unpromised = 0;   // with acks=1
   uint64_t lost_unpromised = 0;
   uint64_t resent = 0;
-  uint64_t ids_given_up = 0;              // producers that could not know what became of a batch
+  uint64_t late_requests = 0;             // that the network held until their sender had given up
   uint64_t balancer_moves = 0;
   uint64_t failure_reports = 0, deposed_controllers = 0;
   uint64_t remote_downloads = 0;

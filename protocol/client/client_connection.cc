@@ -238,6 +238,7 @@ struct ClientConnection::Session : std::enable_shared_from_this<Session> {
   }
 
   void drop_stream() {
+    if (stream && std::any_of(in_flight.begin(), in_flight.end(), awaits_response)) stream->abandon();
     connection.restart();
     stream.reset();
     writing = false;

@@ -53,6 +53,9 @@ class SaslStream final : public Stream {
   void read_some(MutableBytes into, Function<void(Result<size_t>)> done) override;
   void write(std::span<const Bytes> pieces, Function<void(Status)> done) override;
   bool is_authenticated() const override { return !on_authenticated_; }
+  void abandon() override {
+    if (inner_) inner_->abandon();
+  }
 
  private:
   // Starts the next read and write. It calls no callback of the user, but it may call fail().

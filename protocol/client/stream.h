@@ -26,6 +26,8 @@ class Stream {
   virtual void write(std::span<const Bytes> pieces, Function<void(Status)> done) = 0;
   // True if the peer has accepted a SASL credential on this stream.
   virtual bool is_authenticated() const { return false; }
+  // Makes the destructor reset the connection, so that the kernel stops retransmitting what was written.
+  virtual void abandon() {}
 };
 
 // The end of the error message of Streams::connect if the host is up, but nothing listens on the port.

@@ -48,6 +48,11 @@ class TcpStream final : public Stream {
     socket_->lowest_layer().close(ignored);
   }
 
+  void abandon() override {
+    boost::system::error_code ignored;
+    socket_->lowest_layer().set_option(boost::asio::socket_base::linger(true, 0), ignored);
+  }
+
   void read_some(MutableBytes into, Function<void(Result<size_t>)> done) override {
     socket_->async_read_some(
         boost::asio::buffer(into.data(), into.size()),

@@ -1,4 +1,6 @@
 // WriteTxnMarkers (key 27), versions 0-1, flexible from 1.
+//
+// Tags 30 and 31 are extensions of Quokka that identify a marker (docs/internals/late-requests.md).
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -14,12 +16,14 @@ struct WriteTxnMarkersRequest {
     struct WritableTxnMarkerTopic {
       std::string_view name;
       Array<PartitionIndex> partition_indexes;
+      Array<LeaderEpoch> leader_epochs{};  // of these partitions, as the coordinator knows them
     };
     ProducerId producer_id{0};
     ProducerEpoch producer_epoch{0};
     bool transaction_result = false;
     Array<WritableTxnMarkerTopic> topics;
     int32_t coordinator_epoch = 0;
+    int64_t transaction_number = -1;  // It rises with each transaction of a producer within a coordinator epoch.
   };
   Array<WritableTxnMarker> markers;
 };
@@ -27,6 +31,7 @@ struct WriteTxnMarkersRequest {
 inline void fields(Codec& c, WriteTxnMarkersRequest::WritableTxnMarker::WritableTxnMarkerTopic& m) {
   c.field(m.name, "name");
   c.field(m.partition_indexes, "partition_indexes");
+  c.tag(m.leader_epochs, 30, "leader_epochs", since(1).or_dropped());
 }
 inline void fields(Codec& c, WriteTxnMarkersRequest::WritableTxnMarker& m) {
   c.field(m.producer_id, "producer_id");
@@ -34,6 +39,7 @@ inline void fields(Codec& c, WriteTxnMarkersRequest::WritableTxnMarker& m) {
   c.field(m.transaction_result, "transaction_result");
   c.field(m.topics, "topics");
   c.field(m.coordinator_epoch, "coordinator_epoch");
+  c.tag(m.transaction_number, 31, "transaction_number", since(1).or_dropped());
 }
 inline void fields(Codec& c, WriteTxnMarkersRequest& m) {
   c.field(m.markers, "markers");

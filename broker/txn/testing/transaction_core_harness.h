@@ -119,9 +119,9 @@ class TransactionHarness {
     perform(core.on_add_partitions(request, id, producer, partitions, now));
     return request;
   }
-  TransactionRequestId end(const std::string& id, TransactionalProducer producer, bool commit, std::optional<MonoTime> arrived = {}) {
+  TransactionRequestId end(const std::string& id, TransactionalProducer producer, bool commit) {
     const TransactionRequestId request = next_request_++;
-    perform(core.on_end(request, {id, producer, commit, arrived.value_or(now.mono)}, now));
+    perform(core.on_end(request, {id, producer, commit}, now));
     return request;
   }
   ErrorCode error_of(TransactionRequestId request) const {

@@ -90,7 +90,7 @@ void LogPair::report(RecordMismatches& mismatches) const {
 }
 
 void LogPair::compare(const Batches& batches, DecompressionScratch& scratch) {
-  if (is_matched()) matched_until_ = position_;
+  if (is_matched() && open_in_both_.empty()) matched_until_ = position_;
   Offset end = position_ < common_end_ ? common_end_ : longer_end_;
   for (const auto& batch : batches)
     if (batch) end = std::min(end, batch->next_offset());

@@ -10,21 +10,25 @@ void UnmatchedRecords::on_record(const BatchView& batch, KeyHash key, bool is_to
   if (batch.is_control()) return on_marker(batch);
   // Compaction has applied a tombstone with a delete horizon, and may remove it at any time.
   const bool needs_successor = is_unmatched && !(is_tombstone && batch.delete_horizon_ms());
+  const Update update{batch.next_offset(), needs_successor};
   if (!key) {
     is_final_ = needs_successor;
   } else if (!batch.is_transactional()) {
-    apply(*key, needs_successor);
+    apply(*key, update);
   } else if (needs_successor || keys_.contains(*key) ||
              uncommitted_.contains(batch.producer_id())) {
-    if (uncommitted_[batch.producer_id()].insert_or_assign(*key, needs_successor).second)
+    if (uncommitted_[batch.producer_id()].insert_or_assign(*key, update).second)
       ++uncommitted_count_;
   }
   if (keys_.size() + uncommitted_count_ > kKeysMax) is_final_ = true;
 }
 
-void UnmatchedRecords::apply(size_t key, bool needs_successor) {
-  if (needs_successor)
-    keys_.insert(key);
+void UnmatchedRecords::apply(size_t key, Update update) {
+  // A transaction can commit after a later record with the same key.
+  if (const auto known = keys_.find(key); known != keys_.end() && known->second > update.batch_end)
+    return;
+  if (update.needs_successor)
+    keys_[key] = update.batch_end;
   else
     keys_.erase(key);
 }
@@ -35,7 +39,7 @@ void UnmatchedRecords::on_marker(const BatchView& batch) {
   uncommitted_count_ -= ended.mapped().size();
   const std::optional<EndTransactionMarker> marker = read_end_transaction_marker(batch);
   if (marker && marker->type == ControlRecordType::ABORT) return;
-  for (const auto& [key, needs_successor] : ended.mapped()) apply(key, needs_successor);
+  for (const auto& [key, update] : ended.mapped()) apply(key, update);
 }
 
 }  // namespace quokka

@@ -5,7 +5,6 @@
 #include <map>
 #include <optional>
 #include <unordered_map>
-#include <unordered_set>
 
 #include "protocol/records/record_batch.h"
 
@@ -22,14 +21,18 @@ class UnmatchedRecords {
   bool needs_later_records() const { return !empty() && !is_final_; }
 
  private:
-  static constexpr size_t kKeysMax = 2'000'000;  // about 80 MB
+  static constexpr size_t kKeysMax = 2'000'000;  // about 100 MB
 
-  void apply(size_t key, bool needs_successor);
+  struct Update {
+    Offset batch_end;
+    bool needs_successor = false;
+  };
+
+  void apply(size_t key, Update update);
   void on_marker(const BatchView& batch);
 
-  std::unordered_set<size_t> keys_;
-  std::map<ProducerId, std::unordered_map<size_t, bool>>
-      uncommitted_;  // true: a COMMIT adds the key
+  std::unordered_map<size_t, Offset> keys_;
+  std::map<ProducerId, std::unordered_map<size_t, Update>> uncommitted_;
   size_t uncommitted_count_ = 0;
   bool is_final_ = false;  // No later record can explain the difference.
 };

@@ -67,7 +67,7 @@ Result<links::LinksReport> command_link(BlockingClient& client, const links::Lin
   AlterPartitionReassignmentsRequest request;
   request.timeout_ms = client.settings().request_timeout_ms();
   request.link_command = bytes_of(json);
-  // A command states a goal, so it does no harm if the controller receives it twice.
+  // A command states a goal, so it may be repeated. LateRequests refuses a late first copy.
   return client.persist([&] {
     return link_client::send<AlterPartitionReassignmentsResponse>(client, request, "Alter");
   });

@@ -1,0 +1,27 @@
+// Recognizes late copies of the requests that do not belong to a transaction.
+#pragma once
+
+#include <cstddef>
+
+#include "broker/producer/recent_senders.h"
+#include "broker/request/call.h"
+#include "protocol/base/mutex.h"
+
+namespace quokka {
+
+// A request is late if its sender has since sent its retry or successor on a newer connection.
+// Dispatch owns this class, and calls it on the loop of each connection.
+class LateRequests {
+ public:
+  // Returns false if the connection must be closed, which makes a live sender retry.
+  bool admit(Call& call);
+
+ private:
+  // Each kind has its own limit, so that clients cannot displace what is known about brokers.
+  using Connections = RecentSenders<size_t, MonoTime>;
+
+  Mutex mutex_;
+  Connections of_brokers_, of_members_, of_copies_;
+};
+
+}  // namespace quokka

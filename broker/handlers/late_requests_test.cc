@@ -1,0 +1,92 @@
+#include "broker/handlers/late_requests.h"
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "broker/request/testing/call_for_test.h"
+#include "protocol/base/testing/manual_loop.h"
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/delete_topics.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/join_group.h"
+#include "protocol/messages/offset_commit.h"
+#include "protocol/messages/share_acknowledge.h"
+#include "protocol/messages/share_fetch.h"
+#include "protocol/messages/stop_replica.h"
+#include "protocol/messages/update_metadata.h"
+
+namespace quokka::late_requests_test {
+namespace {
+
+class LateRequestsTest : public testing::Test {
+ protected:
+  LateRequestsTest() { loop_.advance(Duration::seconds(60)); }
+
+  template <class Request>
+  bool admit(LateRequests& requests, const Request& request, int64_t connected_at) {
+    CallForTest call(loop_, static_cast<int16_t>(Request::kApiKey), Request::kVersionMax,
+                     flatten(*encode(request, Request::kVersionMax)),
+                     std::make_shared<CallOutcome>());
+    call.peer().connected_at = MonoTime{connected_at};
+    call.peer().software_name = software_;
+    return requests.admit(call);
+  }
+  // `late` arrives on an older connection, after `newer`. Its retry must always be admitted.
+  bool is_refused(const auto& late, const auto& newer) {
+    LateRequests requests;
+    EXPECT_TRUE(admit(requests, newer, 2));
+    const bool refused = !admit(requests, late, 1);
+    EXPECT_TRUE(admit(requests, late, 3));
+    return refused;
+  }
+
+  ManualLoop loop_;
+  std::string software_ = "apache-kafka-java";
+};
+
+TEST_F(LateRequestsTest, A10ControlRequestsAndLinkOrdersKeepTheirOrder) {
+  EXPECT_TRUE(is_refused(StopReplicaRequest(), UpdateMetadataRequest()));
+  DescribeClusterRequest request;
+  EXPECT_FALSE(is_refused(request, request));
+  request.link_orders = bytes_of("{}");
+  EXPECT_TRUE(is_refused(request, request));
+}
+
+TEST_F(LateRequestsTest, A10TheRequestsOfOneMemberKeepTheirOrder) {
+  OffsetCommitRequest commit, next;
+  EXPECT_TRUE(is_refused(commit, next));
+  commit.member_id = next.member_id = "a";
+  next.generation_id_or_member_epoch = 2;
+  EXPECT_TRUE(is_refused(commit, next));
+  next.member_id = "b";
+  EXPECT_FALSE(is_refused(commit, next));
+
+  JoinGroupRequest join;
+  EXPECT_FALSE(is_refused(join, join));
+  join.group_instance_id = "static";
+  EXPECT_TRUE(is_refused(join, join));
+
+  ShareAcknowledgeRequest acknowledge;
+  ShareFetchRequest fetch;
+  acknowledge.member_id = fetch.member_id = "a";
+  EXPECT_TRUE(is_refused(acknowledge, acknowledge));
+  EXPECT_FALSE(is_refused(acknowledge, fetch)) << "franz-go sends them on different connections";
+}
+
+TEST_F(LateRequestsTest, A10AnAdminRequestIsRefusedOnlyAfterItsOwnRetry) {
+  DeleteTopicsRequest first, retry;
+  first.timeout_ms = INT32_MAX;
+  EXPECT_TRUE(is_refused(first, retry));
+  CreateTopicsRequest create, other;
+  create.timeout_ms = INT32_MAX;
+  EXPECT_TRUE(is_refused(create, other));
+  other.validate_only = true;
+  EXPECT_FALSE(is_refused(create, other));
+  software_ = "librdkafka";
+  EXPECT_FALSE(is_refused(first, retry));
+}
+
+}  // namespace
+}  // namespace quokka::late_requests_test

@@ -1,0 +1,101 @@
+#include "broker/producer/leader_fence.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace quokka::leader_fence_test {
+namespace {
+
+class LeaderFenceTest : public testing::Test {
+ protected:
+  LeaderFenceTest() { fence_.on_leading(LeaderEpoch(0), false, tick()); }
+
+  MonoTime tick() { return now_ = now_ + Duration::millis(1); }
+  Sender connect(ClientLibrary library = ClientLibrary::librdkafka) {
+    return {tick(), true, library};
+  }
+  std::string abort(const Sender& sender, int64_t number = -1, int32_t leader_epoch = -1) {
+    const TransactionMarker marker{ProducerId(7), ProducerEpoch(0), 0, true, Offset(now_.us)};
+    const TransactionGuard guard{0, sender, number, LeaderEpoch(leader_epoch)};
+    const auto stored = fence_.check(marker, guard, tick());
+    if (!stored || *stored) return stored ? "duplicate" : "refused";
+    fence_.on_appended(marker, guard, now_);
+    producers_.apply(marker);
+    return "appended";
+  }
+  ErrorCode produce(const Sender& sender, int32_t sequence,
+                    AppendOrigin origin = AppendOrigin::CLIENT) {
+    const Offset offset(tick().us);
+    const ProducerBatch batch{ProducerId(7), ProducerEpoch(0), sequence, sequence,
+                              offset,        offset,           0,        true};
+    const ErrorCode error = fence_.admit(batch, origin, sender, producers_, now_);
+    if (error == ErrorCode::NONE) producers_.apply(batch);
+    return error;
+  }
+  ErrorCode commit_offsets(const Sender& sender) {
+    return produce(sender, 0, AppendOrigin::COORDINATOR);
+  }
+
+  MonoTime now_{};
+  ProducerStates producers_;
+  LeaderFence fence_;
+};
+
+TEST_F(LeaderFenceTest, A10ANumberedMarkerIsAppendedOnceWhateverItsConnection) {
+  const Sender old = connect();
+  EXPECT_EQ(abort(connect(), 5, 0), "appended");
+  EXPECT_EQ(abort(connect(), 5, 0), "duplicate");
+  EXPECT_EQ(abort(old, 6, 0), "appended");
+  fence_.on_leading(LeaderEpoch(1), true, tick());
+  EXPECT_EQ(abort(connect(), 5, 0), "refused");
+  fence_.on_leading(LeaderEpoch(3), false, tick());
+  EXPECT_EQ(abort(connect(), 7, 1), "refused");
+  EXPECT_EQ(abort(old, 8, 3), "appended");
+}
+
+TEST_F(LeaderFenceTest, A10KafkasMarkersAreOrderedByTheirConnections) {
+  const Sender old = connect(), current = connect();
+  EXPECT_EQ(abort(current), "appended");
+  EXPECT_EQ(abort(old), "refused");
+  EXPECT_EQ(abort(current), "appended");
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  EXPECT_EQ(abort(current), "refused");
+  EXPECT_EQ(abort(connect()), "appended");
+}
+
+TEST_F(LeaderFenceTest, A10ConnectionsMatterForBatchesOnlyAfterAnAbort) {
+  const Sender old = connect(), current = connect();
+  EXPECT_EQ(produce(current, 0), ErrorCode::NONE);
+  EXPECT_EQ(produce(old, 1), ErrorCode::NONE);
+  abort(connect());
+  EXPECT_EQ(produce(current, 2), ErrorCode::NONE);
+  EXPECT_EQ(produce(old, 3), kLateRequest);
+  EXPECT_EQ(produce(connect(), 3), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, A10ATransactionThatLateBatchesMayHaveOpenedMustAbort) {
+  const Sender old = connect();
+  abort(connect());
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  for (const int32_t sequence : {0, 1}) ASSERT_EQ(produce(old, sequence), ErrorCode::NONE);
+  EXPECT_EQ(produce(connect(), 0), ErrorCode::UNKNOWN_PRODUCER_ID);
+  EXPECT_EQ(produce(connect(ClientLibrary::other), 2), ErrorCode::UNKNOWN_PRODUCER_ID);
+  fence_.on_leading(LeaderEpoch(4), false, tick());
+  EXPECT_EQ(produce(connect(), 0), ErrorCode::UNKNOWN_PRODUCER_ID);
+  EXPECT_EQ(produce(connect(ClientLibrary::other), 2), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, A10OffsetsNeedAProofThatTheirClientStillWaits) {
+  const Sender old = connect(), current = connect();
+  EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
+  EXPECT_EQ(commit_offsets(old), kLateRequest);
+  abort(connect());
+  EXPECT_EQ(commit_offsets(current), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  EXPECT_EQ(commit_offsets(current), kLateRequest);
+}
+
+}  // namespace
+}  // namespace quokka::leader_fence_test

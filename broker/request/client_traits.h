@@ -1,0 +1,65 @@
+// What client libraries do after a timeout or an error, by the name that they give in ApiVersions.
+// Call these functions on the connection's loop.
+#pragma once
+
+#include <string_view>
+
+#include "broker/request/call.h"
+#include "protocol/base/sender.h"
+#include "protocol/messages/api_table.h"
+
+namespace quokka {
+
+inline ClientLibrary library_of(const Peer& peer) {
+  const std::string_view name = peer.software_name;
+  if (name == "apache-kafka-java") return ClientLibrary::java;
+  if (name == "kgo") return ClientLibrary::franz_go;
+  const bool is_binding =
+      name.starts_with("confluent-kafka") || name.find("rdkafka") != std::string_view::npos;
+  return is_binding ? ClientLibrary::librdkafka : ClientLibrary::other;
+}
+
+// librdkafka's admin client does not repeat a request, but reports the error to the application.
+inline bool repeats_admin_requests(const Peer& peer) {
+  const ClientLibrary library = library_of(peer);
+  return library == ClientLibrary::java || library == ClientLibrary::franz_go ||
+         peer.software_name == "quokka-tools";
+}
+
+inline bool is_repeated_admin_request(ApiKey api, const Peer& peer) {
+  switch (api) {
+    case ApiKey::CREATE_TOPICS:
+    case ApiKey::DELETE_TOPICS:
+    case ApiKey::CREATE_PARTITIONS:
+    case ApiKey::DELETE_RECORDS:
+    case ApiKey::CREATE_ACLS:
+    case ApiKey::DELETE_ACLS:
+    case ApiKey::ALTER_CONFIGS:
+    case ApiKey::INCREMENTAL_ALTER_CONFIGS:
+    case ApiKey::ALTER_CLIENT_QUOTAS:
+    case ApiKey::ALTER_USER_SCRAM_CREDENTIALS:
+    case ApiKey::ALTER_REPLICA_LOG_DIRS:
+    case ApiKey::ALTER_PARTITION_REASSIGNMENTS:
+    case ApiKey::ELECT_LEADERS:
+    case ApiKey::DELETE_GROUPS:
+    case ApiKey::OFFSET_DELETE:
+    case ApiKey::ALTER_SHARE_GROUP_OFFSETS:
+    case ApiKey::DELETE_SHARE_GROUP_OFFSETS:
+    case ApiKey::RENEW_DELEGATION_TOKEN:
+    case ApiKey::EXPIRE_DELEGATION_TOKEN:
+      return repeats_admin_requests(peer);
+    default:
+      return false;
+  }
+}
+
+// For the requests of a producer. kafkajs gives no name, and sends those of a transaction in
+// version 1. It does not retry them, but neither does it leave a connection after a timeout.
+inline Sender sender_of(Call& call) {
+  const Peer& peer = call.peer();
+  const bool retries =
+      !peer.software_name.empty() || call.version() != 1 || call.client_id() == "sarama";
+  return {peer.connected_at, retries, library_of(peer)};
+}
+
+}  // namespace quokka
