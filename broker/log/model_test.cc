@@ -190,10 +190,10 @@ class Schedule {
 
   std::vector<ProducerEntry> sorted_producers() const {
     auto entries = on_.log->producers().entries();
-    // A snapshot of a producer with one batch has neither its digest nor its base timestamp.
+    // These reach back less far if the producer had expired in the snapshot from which the log was replayed.
     for (ProducerEntry& entry : entries) {
-      if (entry.sequences) entry.sequences->base_timestamp_max = entry.sequences->last_digest = 0;
-      for (RememberedBatch& batch : entry.earlier) batch.digest = 0;
+      entry.sequences.reset();
+      entry.earlier.clear();
     }
     std::sort(entries.begin(), entries.end(), [](const auto& a, const auto& b) { return a.producer_id < b.producer_id; });
     return entries;
