@@ -179,7 +179,7 @@ UNIT = [
     ("A10 marker", "broker/producer", "LeaderFenceTest.A10*"),
     ("A10 records", "broker/producer", "LeaderFenceTest.A10*"),
     ("A10 digest", "broker/producer", "ProducerStates.A10*"),
-    ("A10 others", "broker/handlers", "LateRequestsTest.A10*"),
+    ("A10 others", "broker/request", "LateRequestsTest.A10*"),
     ("H43 older", "broker/producer", "ProducerStates.H43*"),
     ("A10 peer", "broker/net", "Connection.A10*"),
     ("A10 request", "broker/net", "RequestHead.A10*"),

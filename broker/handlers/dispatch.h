@@ -3,8 +3,8 @@
 #pragma once
 
 #include "broker/handlers/handled_apis.h"
-#include "broker/handlers/late_requests.h"
 #include "broker/request/call.h"
+#include "broker/request/late_requests.h"
 #include "broker/subsystem/services.h"
 
 namespace quokka {

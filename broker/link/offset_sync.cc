@@ -1,5 +1,7 @@
 #include "broker/link/offset_sync.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "broker/group/group_coordinator.h"

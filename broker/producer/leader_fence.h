@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "broker/producer/producer_states.h"
-#include "broker/producer/recent_senders.h"
+#include "protocol/base/recent_senders.h"
 
 namespace quokka {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "broker/producer/recent_senders.h"
 #include "broker/txn/transaction.h"
+#include "protocol/base/recent_senders.h"
 
 namespace quokka {
 

@@ -1,4 +1,4 @@
-#include "broker/handlers/late_requests.h"
+#include "broker/request/late_requests.h"
 
 #include <algorithm>
 #include <functional>

@@ -3,9 +3,9 @@
 
 #include <cstddef>
 
-#include "broker/producer/recent_senders.h"
 #include "broker/request/call.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/recent_senders.h"
 
 namespace quokka {
 
