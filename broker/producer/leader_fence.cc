@@ -50,7 +50,8 @@ void LeaderFence::on_appended(const TransactionMarker& marker, const Transaction
                               MonoTime now) {
   Producer& producer = producers_.update(marker.producer_id, now);
   producer.marker = Marker{marker, guard.transaction_number, {guard.sender.connected_at, now}};
-  producer.aborted_at = marker.abort ? now : MonoTime();
+  if (marker.abort || producer.records.admitted_at >= producer.aborted_at)
+    producer.aborted_at = marker.abort ? now : MonoTime();
   producer.challenged = {};
   producer.doubt.reset();
 }

@@ -42,7 +42,7 @@ class LeaderFence {
     std::optional<Marker> marker;
     LastRequest records;
     ProducerEpoch records_epoch;
-    MonoTime aborted_at{};  // zero once a later transaction has committed
+    MonoTime aborted_at{};  // zero once later records are committed
     MonoTime challenged{};  // the connection whose TxnOffsetCommit was refused since that abort
     std::optional<Doubt> doubt;
   };

@@ -309,7 +309,8 @@ std::optional<ProducerEntry> ProducerStates::find(ProducerId id) const {
   entry.timestamp = producer->last_timestamp;
   entry.coordinator_epoch = producer->coordinator_epoch;
   entry.open_transaction_start = producer->open_transaction_start;
-  if (producer->sequences.has_aborted || producer->sequences.count > int64_t{entry.offset_delta} + 1) entry.sequences = producer->sequences;
+  const StoredSequences& sequences = producer->sequences;
+  if (sequences.has_aborted || sequences.last_digest != 0 || sequences.count > int64_t{entry.offset_delta} + 1) entry.sequences = sequences;
   return entry;
 }
 

@@ -82,7 +82,7 @@ struct ProducerEntry {
   int64_t timestamp = -1;
   int32_t coordinator_epoch = -1;
   Offset open_transaction_start;  // -1 none
-  std::optional<StoredSequences> sequences{};  // unless they are just those of the last batch
+  std::optional<StoredSequences> sequences{};  // unless the other fields say all that is known
   std::vector<RememberedBatch> earlier{};      // before the last batch, without timestamps; only with `sequences`, and not from find()
 
   bool operator==(const ProducerEntry&) const = default;
