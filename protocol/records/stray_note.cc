@@ -23,7 +23,8 @@ constexpr std::array<StrayReasonText, 9> kStrayReasons{{
      "the replica was moved away or replaced during or after an outage of replicas"},
     {"removed-after-restore",
      "the replica was removed or replaced before a ZooKeeper restore was confirmed"},
-    {"tail-after-restore", "the leader lacked these records after a ZooKeeper restore"},
+    {"tail-after-restore",
+     "the leader lacked these records while ZooKeeper may have been restored"},
     {"mirror-diverged", "the source of the mirror lacked these records"},
 }};
 
