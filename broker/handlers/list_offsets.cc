@@ -33,6 +33,7 @@ struct Parts {
   ViewHolder& view;
   TimestampSearcher& timestamps;
   const TieringStatus& tiering;
+  Pool& pool;
   const Access access;
 };
 
@@ -82,6 +83,8 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   void plan_time(const PartitionPtr& partition, const PartitionWish& wish, PartitionAnswer& answer);
   void answer_time(const Result<TimestampMatch>& match, PartitionAnswer& answer) const;
   void answer_segments(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer);
+  void read_prefix_producers();
+  void search_timestamps();
   void respond(const TimestampMatches& matches);
 
   const Parts parts_;
@@ -96,6 +99,12 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   std::vector<TimestampQuery> queries_;
   std::vector<std::pair<size_t, size_t>> queried_;  // the place in partitions_ of each query
   std::vector<std::unique_ptr<std::vector<int64_t>>> old_style_;  // what the answer of version 0 borrows
+  struct Prefix {
+    RemotePrefix state;
+    SegmentPtr first_local;
+    size_t topic, partition;  // its place in partitions_
+  };
+  std::optional<Prefix> prefix_;
   std::list<std::string> prefix_files_;  // the response borrows them
 };
 
@@ -116,15 +125,22 @@ void OffsetSearch::answer_remote_prefix(const Partition& partition, const Partit
     return;
   }
   const PartitionLog& log = *partition.log();
-  const RemotePrefix prefix = [&log] {
+  {
     StateLock lock(*log.mutex);
-    return remote_prefix_of(*log.log);
-  }();
+    prefix_ = {remote_prefix_of(*log.log), log.log->local().list().front(), partitions_.size() - 1, partitions_.back().size()};
+  }
+  const RemotePrefix& prefix = prefix_->state;
   answer.error_code = partition.offsets(wish.current_leader_epoch, true).code();
   answer.offset = prefix.end;
   answer.log_start_offset = prefix.log_start.value;
   answer.leader_epochs = bytes_of(prefix_files_.emplace_back(prefix.epochs.encode()));
-  answer.producer_snapshot = bytes_of(prefix_files_.emplace_back(encode_producer_snapshot(prefix.producers)));
+}
+
+// It runs on the pool.
+void OffsetSearch::read_prefix_producers() {
+  PartitionAnswer& answer = partitions_[prefix_->topic][prefix_->partition];
+  if (!add_active_producers(prefix_->state, *prefix_->first_local)) answer.error_code = unavailable();
+  answer.producer_snapshot = bytes_of(prefix_files_.emplace_back(encode_producer_snapshot(prefix_->state.producers)));
 }
 
 void OffsetSearch::answer_offset(const Partition& partition, const PartitionWish& wish, PartitionAnswer& answer) {
@@ -258,6 +274,14 @@ void OffsetSearch::run() {
       }
     }
   }
+  if (!prefix_) return search_timestamps();
+  parts_.pool.run([self = shared_from_this(), &loop = call_->loop()]() mutable {
+    self->read_prefix_producers();
+    loop.post([self = std::move(self)] { self->search_timestamps(); });
+  });
+}
+
+void OffsetSearch::search_timestamps() {
   if (queries_.empty()) return respond({});
   parts_.timestamps.search(
       call_->loop(), std::move(queries_),
@@ -276,8 +300,8 @@ void OffsetSearch::respond(const TimestampMatches& matches) {
 }
 
 void handle(CallPtr call, Decoded<ListOffsetsRequest> decoded, ReplicaTable& replicas,
-            ViewHolder& view, FetchReader& reader, const TieringStatus& tiering, const Access& access) {
-  const Parts parts{replicas, view, reader.timestamps(), tiering, access};
+            ViewHolder& view, FetchReader& reader, const TieringStatus& tiering, Pool& pool, const Access& access) {
+  const Parts parts{replicas, view, reader.timestamps(), tiering, pool, access};
   std::make_shared<OffsetSearch>(parts, std::move(call), std::move(decoded))->run();
 }
 

@@ -51,6 +51,7 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
   Log& copy = future_->log();
   Original original;
   std::optional<ReadPlan> plan;
+  SegmentPtr first_local;
   {
     MutexLock lock(*original_->mutex);
     Log& log = *original_->log;
@@ -59,6 +60,7 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
                    "the log of " + original_->partition.str() + " is closed"};
     follow_truncation(log);
     original = look_at(log);
+    first_local = log.local().list().front();
     if (cut_ && log.log_start() < local_log_start(log)) original.remote = remote_prefix_of(log);
     if (!cut_) {
       auto planned = log.reader().plan_read({.offset = copy.log_end(),
@@ -70,6 +72,11 @@ Result<LogCopy::Outcome> LogCopy::step(WallTime now) {
     }
   }
   if (copy.config() != original.config) copy.set_config(original.config);
+  if (original.remote) {
+    const Status status = add_active_producers(*original.remote, *first_local);
+    if (status.code() == ErrorCode::OFFSET_NOT_AVAILABLE) return Outcome::going_on;
+    if (!status) return status.error();
+  }
   if (cut_) {
     if (auto status = truncate(original, now); !status) return status.error();
     return Outcome::truncated;

@@ -1,6 +1,7 @@
 #include "broker/log/log_tiering.h"
 
 #include <algorithm>
+#include <set>
 
 #include "broker/log/log.h"
 
@@ -12,7 +13,6 @@ Offset local_log_start(const Log& log) {
   return std::max(log.log_start(), log.local().start_offset());
 }
 
-// The state of a producer that has local batches follows from those batches.
 RemotePrefix remote_prefix_of(const Log& log) {
   RemotePrefix prefix{log.log_start(), local_log_start(log), log.epochs(),
                       log.producers().entries()};
@@ -20,6 +20,19 @@ RemotePrefix remote_prefix_of(const Log& log) {
   std::erase_if(prefix.producers,
                 [&](const ProducerEntry& entry) { return entry.last_offset >= prefix.end; });
   return prefix;
+}
+
+Status add_active_producers(RemotePrefix& prefix, const Segment& first_local) {
+  if (first_local.base_offset() != prefix.end) return {};
+  Result<std::vector<ProducerEntry>> stored = first_local.read_snapshot();
+  if (!stored) return stored.error();
+  if (first_local.removed())
+    return Error{ErrorCode::OFFSET_NOT_AVAILABLE, "the local log start offset has moved"};
+  std::set<ProducerId> known;
+  for (const ProducerEntry& entry : prefix.producers) known.insert(entry.producer_id);
+  for (ProducerEntry& entry : *stored)
+    if (!known.contains(entry.producer_id)) prefix.producers.push_back(std::move(entry));
+  return {};
 }
 
 Result<RemovedSegments> LogTiering::remove_uploaded(const SegmentPtr& oldest) {

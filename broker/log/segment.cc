@@ -149,13 +149,20 @@ Result<int64_t> Segment::position_before(Offset offset) const {
   return int64_t{(*rebuilt)->offsets.lookup(offset - base_offset_)};
 }
 
+Result<std::vector<ProducerEntry>> Segment::read_snapshot() const {
+  const auto content = disk_.read_file(path(".snapshot"));
+  if (!content) return content.error();
+  if (content->has_value())
+    if (auto decoded = decode_producer_snapshot(bytes_of(**content))) return decoded;
+  return std::vector<ProducerEntry>();
+}
+
 // What the segment's batches say, from the producers' state at its beginning on.
 Result<std::vector<AbortedEntry>> Segment::rebuild_aborted() const {
   ProducerStates producers;
-  auto snapshot = disk_.read_file(path(".snapshot"));
+  const auto snapshot = read_snapshot();
   if (!snapshot) return snapshot.error();
-  if (snapshot->has_value())
-    if (auto decoded = decode_producer_snapshot(bytes_of(**snapshot)); decoded.ok()) producers.load(*decoded, WallTime{INT64_MIN / 2});
+  producers.load(*snapshot, WallTime{INT64_MIN / 2});
   auto opened = file();
   if (!opened) return opened.error();
   std::vector<AbortedEntry> aborted;

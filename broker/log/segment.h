@@ -23,6 +23,8 @@ struct SegmentIndexes {
   std::vector<AbortedEntry> aborted;
 };
 
+struct ProducerEntry;
+
 class Segment {
  public:
   // What a sealed segment is; unknown (0, -1) for the active one.
@@ -64,6 +66,8 @@ class Segment {
   // Any thread; sealed segments. A batch boundary at or before the batch that holds `offset`. The index entry it goes by is compared with the batch it
   // points at; an index that lies is rebuilt, for a wrong entry could hide records.
   Result<int64_t> position_before(Offset offset) const;
+  // Returns the producer state at the base offset, which is empty if the snapshot is missing or damaged. Any thread may call it.
+  Result<std::vector<ProducerEntry>> read_snapshot() const;
   // Any thread; sealed segments. -1: its batches have none.
   Result<int64_t> largest_timestamp() const;
 

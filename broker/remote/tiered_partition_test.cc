@@ -164,6 +164,31 @@ TEST_F(TieringTest, T9ANewReplicaGetsTheProducerStateWithoutSnapshotsOrTheStore)
   EXPECT_TRUE(b.append(to_append(batch_of(idempotent)))->result.duplicate);
 }
 
+TEST_F(TieringTest, ANewReplicaAndAMovedLogRecognizeTheRetryOfARemoteBatch) {
+  const auto spec = [](int32_t sequence) {
+    return BatchSpec{.producer_id = ProducerId(7),
+                     .producer_epoch = ProducerEpoch(0),
+                     .base_sequence = sequence};
+  };
+  for (int32_t sequence = 0; sequence < 10; ++sequence) a.produce(1, spec(sequence));
+  a.settle();
+  b.replicate(a);
+  const std::string target = a.tiered().status().log_directory == "/data" ? "/other" : "/data";
+  ASSERT_EQ(a.on.table->move(kPartition, target, true), ErrorCode::NONE);
+  a.run();
+  // The truncation rebuilds the producer state from the files of the moved log.
+  ASSERT_TRUE(a.on.partition()->log()->log->truncation().truncate_to(Offset(9), kNow));
+  for (auto* broker : {&a, &b}) {
+    broker->restart();
+    broker->lead(1);
+    ASSERT_EQ(broker->facts().local_start, Offset(8));
+    for (const int32_t sequence : {0, 7}) {
+      const auto appended = broker->append(to_append(batch_of(spec(sequence))));
+      EXPECT_TRUE(appended && appended->result.duplicate) << sequence;
+    }
+  }
+}
+
 TEST_F(TieringTest, AFollowerWithoutRoomForTheProducerStateKeepsItsLog) {
   produce(2);
   a.produce(7);

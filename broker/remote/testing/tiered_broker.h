@@ -236,8 +236,11 @@ class TieredBroker {
     }
     if (read->diverging)
       return follower.truncate_diverging(from.leader_epoch, *read->diverging).ok();
-    if (from.offset < read->local_log_start)
-      return follower.restart_after(from.leader_epoch, remote_prefix_of(log)).ok();
+    if (from.offset < read->local_log_start) {
+      RemotePrefix prefix = remote_prefix_of(log);
+      EXPECT_TRUE(add_active_producers(prefix, *log.local().list().front()));
+      return follower.restart_after(from.leader_epoch, prefix).ok();
+    }
     const std::string batches = content(*read->plan.run());
     EXPECT_TRUE(follower.append_fetched(from.leader_epoch, bytes_of(batches), read->high_watermark,
                                         read->log_start));
