@@ -643,13 +643,16 @@ void World::check_table() {
   table_->check(brokers_);
 }
 
-// The logs no longer change, and the other checks have found every acknowledged record in them.
+// The other checks have found every acknowledged record in the logs. Late Produce requests can still add duplicates to them.
 void World::check_queue() {
   QueueChecker& checker = queue_->checker();
-  for (int index = 0; index < shape_.partitions; ++index) {
-    const TopicPartition partition{shape_.topic, PartitionIndex(index)};
-    for (int64_t offset = 0; offset < history_.committed_end(partition).value; ++offset) checker.on_committed({partition, Offset(offset)});
-  }
+  const auto is_drained = [&] {
+    for (int index = 0; index < shape_.partitions; ++index) {
+      const TopicPartition partition{shape_.topic, PartitionIndex(index)};
+      for (int64_t offset = 0; offset < history_.committed_end(partition).value; ++offset) checker.on_committed({partition, Offset(offset)});
+    }
+    return checker.is_drained();
+  };
   if (transactions_) {
     for (const auto& [partition, offsets] : transactions_->reader().offsets()) {
       for (const Offset offset : offsets) checker.on_committed({partition, offset});
@@ -657,7 +660,7 @@ void World::check_queue() {
   }
   queue_->drain();
   const MonoTime deadline = agenda_.now() + kSettle;
-  while (!checker.is_drained() && agenda_.now() < deadline && !history_.violation()) run_until(agenda_.now() + Duration::millis(500));
+  while (!is_drained() && agenda_.now() < deadline && !history_.violation()) run_until(agenda_.now() + Duration::millis(500));
   const std::vector<QueueViolation> violations = checker.violations();
   for (const QueueViolation& each : violations) trace("queue: " + each.text);
   if (violations.empty()) return;
