@@ -16,7 +16,8 @@ AppendAdmission::Verdict AppendAdmission::admit_to_queue(const Facts& facts, boo
                                                          bool is_backlogged, const Batch& batch,
                                                          MonoTime now) {
   if (facts.is_offline) return {log_is_offline(name_)};
-  if (!facts.writable) return {facts.writable};
+  // Clients do not retry kTopicIsMirror, and a former leader may have missed a mirror's promotion.
+  if (!facts.writable && check_leader(facts, false)) return {facts.writable};
   if (const Status status = check_leader(facts, guard_on("H18 b") && for_all); !status) {
     on_rejected(batch, status.code(), now);
     return {status};

@@ -51,6 +51,8 @@ TEST_F(AppendAdmissionTest, OnlyALinkWritesToAMirror) {
   expect(kTopicIsMirror);
   EXPECT_EQ(admission_.admit_deletion(facts_).code(), kTopicIsMirror);
   EXPECT_TRUE(admission_.admit_mirrored(facts_, false));
+  facts_.is_confirmed = false;
+  expect(ErrorCode::NOT_LEADER_OR_FOLLOWER);
 }
 
 TEST_F(AppendAdmissionTest, AFullDiskKeepsItsReserveForCoordinatorsAndControlBatches) {
