@@ -22,7 +22,7 @@ constexpr std::array<StrayReasonText, 9> kStrayReasons{{
     {"removed-after-outage",
      "the replica was moved away or replaced during or after an outage of replicas"},
     {"removed-after-restore",
-     "the replica was removed or replaced before a ZooKeeper restore was confirmed"},
+     "the replica was removed or replaced while ZooKeeper may have been restored"},
     {"tail-after-restore",
      "the leader lacked these records while ZooKeeper may have been restored"},
     {"mirror-diverged", "the source of the mirror lacked these records"},
