@@ -62,6 +62,9 @@ class ControlRequests {
   void on_blocked_coordinator() { coordinator_blocked_us_ = ports_.coordination.now().us; }
   // Any thread. The time of the last such call. Requests from before it may be stuck in that coordinator.
   MonoTime coordinator_blocked_at() const { return {coordinator_blocked_us_}; }
+  // Call it when the controller or the leader of a partition has changed. Any thread may read the time of the last call.
+  void on_role_moved() { role_moved_us_ = ports_.coordination.now().us; }
+  MonoTime role_moved_at() const { return {role_moved_us_}; }
 
  private:
   void await_verdicts(std::vector<DirectoryHealthPtr> slow, Task then);
@@ -74,6 +77,7 @@ class ControlRequests {
   BrokerId newest_controller_;
   int64_t newest_term_ = 0;
   std::atomic<int64_t> coordinator_blocked_us_{INT64_MIN};
+  std::atomic<int64_t> role_moved_us_{0};
 };
 
 }  // namespace quokka

@@ -276,6 +276,33 @@ TEST_F(ConfigHandlersTest, ProducersAboveTheirQuotaAreThrottled) {
   EXPECT_FALSE(throttled());
 }
 
+TEST_F(ConfigHandlersTest, A10AChangeOnAnIdleConnectionIsDroppedIfThatConnectionEnds) {
+  Dispatch dispatch(*broker_->services);
+  const MonoTime connected_at = cluster_.loop.now();
+  cluster_.loop.advance(Duration::seconds(2));
+  broker_->rules->start([](const Status& status) { EXPECT_TRUE(status); });
+  cluster_.loop.advance(Duration::seconds(1));
+  broker_->rules->change(
+      {ResourceType::topic, PatternKind::literal, "t"},
+      [](const auto&) {
+        return std::vector<AccessRule>{{"User:a", "*", Operation::read, Permission::allow}};
+      },
+      [](const Status& status) { EXPECT_TRUE(status); });
+  cluster_.loop.advance(Duration::seconds(1));
+  for (const bool ends : {false, true}) {
+    CallUnderTest call(cluster_.loop, CreateAclsRequest(), 3);
+    CallPtr taken = call.take();
+    taken->peer().connected_at = connected_at;
+    taken->peer().software_name = "apache-kafka-java";
+    dispatch.on_call(std::move(taken));
+    ASSERT_FALSE(call.outcome().is_done());
+    if (ends) call.outcome().departs(Departure::half_closed);
+    cluster_.loop.advance(Duration::seconds(1));
+    EXPECT_EQ(call.outcome().closed.has_value(), ends);
+    EXPECT_EQ(call.outcome().body.has_value(), !ends);
+  }
+}
+
 TEST_F(ConfigHandlersTest, WithoutAnAuthorizerSecurityIsDisabled) {
   std::vector<CreateAclsRequest::AclCreation> creations{{2, "t", 3, "User:a", "*", 3, 3}};
   CreateAclsRequest request;

@@ -6,6 +6,8 @@
 #include "broker/control/control_requests.h"
 #include "broker/quota/client_quotas.h"
 #include "broker/security/quota_exemption.h"
+#include "broker/security/rule_store.h"
+#include "coord/configs/config_store.h"
 #include "protocol/base/loop.h"
 
 namespace quokka {
@@ -44,6 +46,24 @@ bool waits_for_coordinator(ApiKey key) {
   }
 }
 
+bool deletes_data(ApiKey api) {
+  return api == ApiKey::DELETE_TOPICS || api == ApiKey::DELETE_RECORDS || api == ApiKey::DELETE_GROUPS || api == ApiKey::OFFSET_DELETE;
+}
+
+// Returns the last sign that another broker may have executed the retry of such a request.
+MonoTime subject_changed_at(ApiKey api, const Services& services) {
+  if (deletes_data(api)) return services.get<ControlRequests>().role_moved_at();
+  switch (api) {
+    case ApiKey::CREATE_ACLS:
+    case ApiKey::DELETE_ACLS: return services.get<RuleStore>().changed_at();
+    case ApiKey::ALTER_CONFIGS:
+    case ApiKey::INCREMENTAL_ALTER_CONFIGS:
+    case ApiKey::ALTER_CLIENT_QUOTAS:
+    case ApiKey::ALTER_USER_SCRAM_CREDENTIALS: return services.get<ConfigStore>().changed_at();
+    default: return {};
+  }
+}
+
 }  // namespace
 
 Dispatch::Dispatch(Services& services) : services_(services), quotas_(services.get<ClientQuotas>()) {}
@@ -52,8 +72,28 @@ void Dispatch::on_call(CallPtr call) {
   const HandledApi* api = find_handled_api(call->api_key());
   if (const auto why = refusal(api, *call)) return call->close(*why);
   if (!late_requests_.admit(*call)) return call->close(kRequestMayBeLate);
-  if (quotas_.any()) return handle_with_quotas(*api, std::move(call));
-  api->handle(services_, std::move(call));
+  const auto key = static_cast<ApiKey>(call->api_key());
+  if (!LateRequests::may_precede_change(*call, subject_changed_at(key, services_))) return handle(*api, std::move(call));
+  if (deletes_data(key)) return call->close(kRequestMayBeLate);
+  handle_unless_closed(*api, std::move(call));
+}
+
+// A rejection would send the client from one idle connection to the next, through all brokers. If
+// it has given the request up, the end of its connection follows within a round trip.
+void Dispatch::handle_unless_closed(const HandledApi& api, CallPtr call) {
+  constexpr Duration kRoundTripMax = Duration::millis(300);
+  const auto has_closed = std::make_shared<bool>(false);
+  call->on_departure([has_closed](Departure) { *has_closed = true; });
+  Loop& loop = call->loop();
+  loop.call_after(kRoundTripMax, [this, &api, has_closed, call = std::move(call)]() mutable {
+    if (*has_closed) return call->close(kRequestMayBeLate);
+    handle(api, std::move(call));
+  });
+}
+
+void Dispatch::handle(const HandledApi& api, CallPtr call) {
+  if (quotas_.any()) return handle_with_quotas(api, std::move(call));
+  api.handle(services_, std::move(call));
 }
 
 // A shard whose write is blocked cannot respond, and it still uses its requests. Their clients find the new coordinator only if the connection

@@ -16,6 +16,8 @@ class Dispatch final : public CallHandler {
   bool is_stranded(int16_t api_key, MonoTime arrived, MonoTime now) const override;
 
  private:
+  void handle_unless_closed(const HandledApi& api, CallPtr call);
+  void handle(const HandledApi& api, CallPtr call);
   void handle_with_quotas(const HandledApi& api, CallPtr call);
 
   Services& services_;

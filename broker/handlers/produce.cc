@@ -25,6 +25,7 @@
 #include "broker/log/append_rules.h"
 #include "broker/log/producer_batches.h"
 #include "broker/metrics/traffic.h"
+#include "broker/producer/abort_fence.h"
 #include "broker/replica/append_queue.h"
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
@@ -118,6 +119,10 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   }
   void fail(Outcome& outcome, ErrorCode error) {
     outcome.error = error;
+    if (error == kRetryAfterAbort) {
+      outcome.message = "The first batch after an abort must be retried once, to show that it does not belong to the aborted transaction. No action is needed";
+      return;
+    }
     parts_.traffic.on_produce_failed(outcome.topic);
     if (outcome.records && (error == ErrorCode::MESSAGE_TOO_LARGE || error == ErrorCode::RECORD_LIST_TOO_LARGE))
       parts_.traffic.on_bytes_rejected(outcome.topic, outcome.records->size());

@@ -50,7 +50,7 @@ class RecordHandlersTest : public testing::Test {
     return produce({{topic, partitions}})->response.responses[0].partition_responses[0].error_code;
   }
   // With acks=all, for as long as it takes: the follower does not fetch.
-  CallUnderTest produce_that_waits(const std::vector<uint8_t>& batch) {
+  CallUnderTest produce_that_waits(const std::vector<uint8_t>& batch, std::string_view software = "") {
     std::vector<PartitionData> partitions(1);
     partitions[0].records.bytes = Bytes(batch);
     const std::vector<TopicData> topics{{"orders", partitions}};
@@ -59,7 +59,9 @@ class RecordHandlersTest : public testing::Test {
     request.timeout_ms = INT32_MAX;
     request.topic_data = topics;
     CallUnderTest call(cluster_.loop, request, 9);
-    handle_produce(*broker_->services, call.take());
+    CallPtr taken = call.take();
+    taken->peer().software_name = software;
+    handle_produce(*broker_->services, std::move(taken));
     cluster_.loop.run_ready();
     return call;
   }
@@ -144,6 +146,34 @@ TEST_F(RecordHandlersTest, WhatWasAppendedButNotCommittedInTimeIsAnsweredWithIts
     const auto& told = answer->response.responses[0].partition_responses[0];
     EXPECT_EQ(told.error_code, ErrorCode::REQUEST_TIMED_OUT);
     EXPECT_EQ(told.base_offset, Offset(offset));
+  }
+}
+
+TEST_F(RecordHandlersTest, LibrdkafkaLearnsThatABatchMayBeStoredWhenTheLeaderChanges) {
+  lead({BrokerId(1), BrokerId(2)}, LeaderEpoch(1));
+  BatchBuilder builder({.producer_id = ProducerId(7), .producer_epoch = ProducerEpoch(0), .base_sequence = 0});
+  builder.add(1, bytes_of("key"), bytes_of("value"));
+  const std::vector<uint8_t> batch = builder.build();
+  const CallUnderTest librdkafka = produce_that_waits(batch, "librdkafka"), java = produce_that_waits(batch, "apache-kafka-java");
+  broker_->replicas->find("orders", PartitionIndex(0))->control().stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  cluster_.loop.run_ready();
+  const auto error_of = [](const CallUnderTest& call) { return call.answer<ProduceResponse>()->response.responses[0].partition_responses[0].error_code; };
+  EXPECT_EQ(error_of(librdkafka), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(error_of(java), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+}
+
+TEST_F(RecordHandlersTest, A10ADeletionOnAnIdleConnectionIsRejectedAfterALeaderChange) {
+  Dispatch dispatch(*broker_->services);
+  const MonoTime connected_at = cluster_.loop.now();
+  cluster_.loop.advance(Duration::seconds(2));
+  for (const bool has_moved : {false, true}) {
+    if (has_moved) broker_->control_requests->on_role_moved();
+    CallUnderTest call(cluster_.loop, DeleteRecordsRequest(), 2);
+    CallPtr taken = call.take();
+    taken->peer().connected_at = connected_at;
+    taken->peer().software_name = "apache-kafka-java";
+    dispatch.on_call(std::move(taken));
+    EXPECT_EQ(call.outcome().closed.has_value(), has_moved);
   }
 }
 

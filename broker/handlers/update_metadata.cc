@@ -82,6 +82,13 @@ bool is_from_quokka(const UpdateMetadataRequest& request) {
   return request.keeps_brokers || std::ranges::any_of(request.live_brokers, [](const auto& broker) { return broker.registration.value >= 0; });
 }
 
+bool has_role_moved(const ClusterView& before, const ClusterView& after, const ViewChanges& changes) {
+  return before.controller_epoch() != after.controller_epoch() || std::ranges::any_of(changes.changed, [&](const TopicPartition& name) {
+           const PartitionView *old = before.partition(name.topic, name.partition), *current = after.partition(name.topic, name.partition);
+           return old != nullptr && current != nullptr && old->leader_epoch != current->leader_epoch;
+         });
+}
+
 void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request, ErrorCode fence) {
   UpdateMetadataResponse response;
   response.error_code = fence;
@@ -92,6 +99,7 @@ void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request,
     if (request.asks_for_partitions_digest) drop_incomplete_topics(*before, update);
     const std::set<std::string> unlisted = request.has_all_topics ? drop_unlisted_topics(*before, update) : std::set<std::string>();
     const ViewChanges changes = parts.view.apply(update);
+    if (has_role_moved(*before, *parts.view.get(), changes)) parts.control.on_role_moved();
     if (!changes.brokers_gone.empty() || !changes.brokers_come.empty()) parts.replicas.on_live_brokers(parts.view.get()->brokers());
     // Quokka's controllers log their changes themselves, with the exact causes.
     if (!is_from_quokka(request)) parts.replicas.log_observed_changes(*before, *parts.view.get(), changes.changed);

@@ -18,7 +18,7 @@ bool was_not_written(ErrorCode error) {
          error == ErrorCode::RECORD_LIST_TOO_LARGE || error == ErrorCode::INVALID_RECORD || error == ErrorCode::INVALID_TIMESTAMP ||
          error == ErrorCode::FENCED_LEADER_EPOCH || error == ErrorCode::INVALID_PRODUCER_EPOCH ||
          error == ErrorCode::TRANSACTION_COORDINATOR_FENCED || error == ErrorCode::INVALID_TXN_STATE || error == kLateRequest ||
-         error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
+         error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS || error == ErrorCode::ILLEGAL_GENERATION;
 }
 
 bool is_committed(ErrorCode error) { return error == ErrorCode::NONE || error == ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND; }

@@ -43,7 +43,7 @@ LinkControl::LinkControl(NodeContext& context, LinkStore& store, LinkPtr link)
       store_(store),
       link_(std::move(link)),
       source_(context, context.loop(), *link_),
-      brokers_(context.broker_client("link-" + link_->name, kPollTimeout)),
+      brokers_(context.broker_client("link-" + link_->name + "-orders", kPollTimeout)),
       scope_(context.loop()) {}
 
 LinkPtr LinkControl::link() const {

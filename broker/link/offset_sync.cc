@@ -29,7 +29,7 @@ std::vector<std::string> groups_on(const std::map<std::string, std::set<std::str
 
 OffsetSync::OffsetSync(LinkControl& control)
     : control_(control),
-      coordinators_(control.context().broker_client("offsets-of-link-" + control.link()->name,
+      coordinators_(control.context().broker_client("link-" + control.link()->name + "-commits",
                                                     kCommitTimeout)) {}
 
 void OffsetSync::make_next_run_final(const std::vector<std::string>& topics) {

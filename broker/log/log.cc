@@ -53,7 +53,8 @@ Result<AppendResult> Log::add_as_leader(BatchToAppend& batch, LeaderEpoch leader
       if (const auto marker = transaction_marker(view))
         if (auto status = producers_.check(*marker); !status) return status.error();
     } else {
-      auto verdict = producers_.check(producer_batch(view), origin, guard);
+      const bool needs_digest = view.is_transactional() || guard.sender.reuses_sequences();
+      auto verdict = producers_.check(producer_batch(view, needs_digest ? digest_of_batch(view) : 0), origin, guard);
       if (!verdict) return verdict.error();
       if (const auto& known = verdict->duplicate_of) {
         result.base_offset = verdict->is_earlier ? Offset() : known->base_offset();

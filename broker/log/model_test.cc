@@ -171,6 +171,13 @@ class Schedule {
     auto after = sorted_producers();
     std::erase_if(before, is_gone);
     std::erase_if(after, is_gone);
+    // These reach back less far if the producer had expired in the snapshot from which the log was replayed.
+    for (auto* entries : {&before, &after}) {
+      for (ProducerEntry& entry : *entries) {
+        entry.sequences.reset();
+        entry.earlier.clear();
+      }
+    }
     ASSERT_EQ(after, before);
   }
   void lose_power() {
@@ -190,11 +197,9 @@ class Schedule {
 
   std::vector<ProducerEntry> sorted_producers() const {
     auto entries = on_.log->producers().entries();
-    // These reach back less far if the producer had expired in the snapshot from which the log was replayed.
-    for (ProducerEntry& entry : entries) {
-      entry.sequences.reset();
-      entry.earlier.clear();
-    }
+    // A snapshot stores a negative timestamp as 0.
+    for (ProducerEntry& entry : entries)
+      if (entry.sequences) entry.sequences->base_timestamp_max = std::max<int64_t>(0, entry.sequences->base_timestamp_max);
     std::sort(entries.begin(), entries.end(), [](const auto& a, const auto& b) { return a.producer_id < b.producer_id; });
     return entries;
   }

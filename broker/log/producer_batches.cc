@@ -6,21 +6,16 @@
 
 namespace quokka {
 
-namespace {
-
-// It reads only the header. The timestamps of a transactional batch are left out, because kafkajs and LogAppendTime renew them in a retry.
+// The timestamps in the header are left out, because KafkaJS and LogAppendTime renew them in a retry.
 uint32_t digest_of_batch(const BatchView& batch) {
-  if (!batch.is_transactional()) return static_cast<uint32_t>(batch.base_timestamp_ms()) * 2 + 1;
   constexpr size_t kLengthAt = 8, kLengthEnd = 12, kCrcEnd = 21;
   const size_t records_bytes = load_be<uint32_t>(batch.bytes().data() + kLengthAt) + kLengthEnd - kBatchHeaderBytes;
   return crc32c_of_suffix(batch.crc(), crc32c(batch.bytes().subspan(kCrcEnd, kBatchHeaderBytes - kCrcEnd)), static_cast<uint32_t>(records_bytes));
 }
 
-}  // namespace
-
-ProducerBatch producer_batch(const BatchView& batch) {
+ProducerBatch producer_batch(const BatchView& batch, uint32_t digest) {
   return {batch.producer_id(), batch.producer_epoch(), batch.base_sequence(), batch.last_sequence(),
-          batch.base_offset(), batch.last_offset(),    batch.max_timestamp_ms(), batch.is_transactional(), batch.base_timestamp_ms(), digest_of_batch(batch)};
+          batch.base_offset(), batch.last_offset(),    batch.max_timestamp_ms(), batch.is_transactional(), batch.base_timestamp_ms(), digest};
 }
 
 std::optional<ProducerBatch> idempotent_batch(const BatchView& batch) {
@@ -44,7 +39,7 @@ std::optional<CompletedTransaction> apply_to_producers(const BatchView& batch, P
     const auto marker = transaction_marker(batch);
     return marker ? producers.apply(*marker) : std::nullopt;
   }
-  producers.apply(producer_batch(batch));
+  producers.apply(producer_batch(batch, digest_of_batch(batch)));
   return std::nullopt;
 }
 

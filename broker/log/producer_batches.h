@@ -8,8 +8,10 @@
 
 namespace quokka {
 
+// Returns the CRC-32C of the records. It reads only the header.
+uint32_t digest_of_batch(const BatchView& batch);
 // The batch has a producer id and is no control batch.
-ProducerBatch producer_batch(const BatchView& batch);
+ProducerBatch producer_batch(const BatchView& batch, uint32_t digest = 0);
 // nullopt unless the batch has a producer id and is no control batch.
 std::optional<ProducerBatch> idempotent_batch(const BatchView& batch);
 // nullopt unless the batch is a control batch with a COMMIT or ABORT marker.

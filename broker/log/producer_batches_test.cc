@@ -10,16 +10,16 @@
 namespace quokka {
 namespace {
 
-TEST(ProducerBatchesTest, TheDigestOfATransactionalBatchIsTheCrcOfItsRecords) {
+TEST(ProducerBatchesTest, TheDigestOfABatchIsTheCrcOfItsRecords) {
   for (size_t size = 0; size < 2'000'000; size = size * 3 + 1) {
     BatchBuilder builder({.producer_id = ProducerId(7),
                           .producer_epoch = ProducerEpoch(0),
                           .base_sequence = 0,
-                          .is_transactional = true});
+                          .is_transactional = size % 2 == 0});
     builder.add(1000, std::nullopt, bytes_of(std::string(size, 'v')));
     const std::vector<uint8_t> bytes = builder.build();
     const BatchView batch(bytes);
-    EXPECT_EQ(producer_batch(batch).digest, crc32c(batch.payload())) << size;
+    EXPECT_EQ(digest_of_batch(batch), crc32c(batch.payload())) << size;
   }
 }
 

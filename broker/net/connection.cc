@@ -433,7 +433,7 @@ void Connection::hand_over(std::shared_ptr<Exchange> exchange) {
     std::string why = exchange->refused;
     return finish(std::move(exchange), {Outcome::Kind::close, {}, std::move(why)});
   }
-  // The end of a connection can arrive after its request, so this only helps where the retry is not seen, as when it goes to another broker.
+  // This check is only an addition to LateRequests and the fences, because the end of a connection can arrive after its request.
   const bool is_repeated = is_transactional(exchange->head, exchange->body()) || is_repeated_admin_request(static_cast<ApiKey>(exchange->head.api_key), *peer_);
   if (guard_on("A10 peer") && is_repeated && (peer_closed_at_ || transport_->peer_has_closed()))
     return finish(std::move(exchange), {Outcome::Kind::close, {}, "the peer left before its request was begun"});

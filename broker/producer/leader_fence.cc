@@ -1,12 +1,20 @@
 #include "broker/producer/leader_fence.h"
 
-#include <utility>
-
-#include "broker/producer/sequences.h"
 #include "protocol/base/guard.h"
-#include "protocol/records/record_batch.h"
 
 namespace quokka {
+namespace {
+
+// Returns true if AbortFence cannot check a batch that was sent to an earlier leadership.
+bool needs_new_connection(const ProducerEntry& stored, const Sender& sender) {
+  if (stored.open_transaction_start.value >= 0) return true;
+  // aiokafka, which looks like KafkaJS, gives up a batch only while its partition has no leader.
+  if (stored.sequences->follows_abort) return sender.may_be_kafkajs;
+  // The commits at another leader may have reused only some of the discarded sequence numbers.
+  return sender.library == ClientLibrary::librdkafka || sender.library == ClientLibrary::franz_go;
+}
+
+}  // namespace
 
 void LeaderFence::on_leading(LeaderEpoch epoch, bool is_continued, MonoTime now) {
   if (!is_continued) {
@@ -50,10 +58,7 @@ void LeaderFence::on_appended(const TransactionMarker& marker, const Transaction
                               MonoTime now) {
   Producer& producer = producers_.update(marker.producer_id, now);
   producer.marker = Marker{marker, guard.transaction_number, {guard.sender.connected_at, now}};
-  if (marker.abort || producer.records.admitted_at >= producer.aborted_at)
-    producer.aborted_at = marker.abort ? now : MonoTime();
-  producer.challenged = {};
-  producer.doubt.reset();
+  if (marker.abort) producer.after_abort.on_abort(now);
 }
 
 ErrorCode LeaderFence::admit(const ProducerBatch& batch, AppendOrigin origin, const Sender& sender,
@@ -67,57 +72,22 @@ ErrorCode LeaderFence::admit(const ProducerBatch& batch, AppendOrigin origin, co
   if (batch.producer_epoch < producer.records_epoch) return ErrorCode::NONE;  // The log rejects it.
   if (batch.producer_epoch == producer.records_epoch) {
     if (!producer.records.precedes(sender)) return kLateRequest;
-  } else if ((is_offsets || producers.has_open_transaction(batch.producer_id)) &&
-             !start_.precedes(sender, now)) {
+  } else if (!start_.precedes(sender, now) &&
+             (is_offsets || needs_new_connection(*producers.find(batch.producer_id), sender))) {
     return kLateRequest;
   }
-  if (!is_offsets) {
-    if (!producer.marker && batch.producer_epoch != producer.records_epoch)
-      inherit_abort(producer, *producers.find(batch.producer_id));
-    if (!producers.has_open_transaction(batch.producer_id)) producer.doubt.reset();
-    if (const ErrorCode error = check_after_abort(producer, batch, sender);
-        error != ErrorCode::NONE)
-      return error;
-  } else if (has_aborted && sender.retries && sender.connected_at < producer.aborted_at &&
-             std::exchange(producer.challenged, sender.connected_at) != sender.connected_at) {
-    // A client can abort without repeating its TxnOffsetCommit, so no newer connection shows that
-    // it was given up. Only a live client retries. Closing would make librdkafka back off for long.
-    return ErrorCode::COORDINATOR_LOAD_IN_PROGRESS;
+  if (has_aborted) {
+    const ProducerEntry stored = *producers.find(batch.producer_id);
+    if (batch.producer_epoch != producer.records_epoch)
+      producer.after_abort.inherit(stored, start_.time());
+    const ErrorCode error = is_offsets ? producer.after_abort.admit_offsets(stored, sender, now)
+                                       : producer.after_abort.admit_batch(stored, sender, batch);
+    if (error != ErrorCode::NONE) return error;
+  } else {
+    producer.after_abort.on_offsets(now);
   }
   producer.records = {sender.connected_at, now};
   producer.records_epoch = batch.producer_epoch;
-  return ErrorCode::NONE;
-}
-
-// The abort was before this leadership. Every client continues its open transaction after a leader
-// change, so only a new start at the first sequence number is suspect.
-void LeaderFence::inherit_abort(Producer& producer, const ProducerEntry& entry) const {
-  if (!entry.sequences || !entry.sequences->follows_abort) return;
-  producer.aborted_at = start_.time();
-  if (const int32_t count = entry.sequences->count; count > 0)
-    producer.doubt = Doubt{sequence_subtract(entry.last_sequence, count - 1), -1,
-                           count == entry.offset_delta + 1};
-}
-
-ErrorCode LeaderFence::check_after_abort(Producer& producer, const ProducerBatch& batch,
-                                         const Sender& sender) {
-  std::optional<Doubt>& doubt = producer.doubt;
-  if (doubt && sender.connected_at != producer.records.connected_at) {
-    // The digest decides whether a single batch is repeated. librdkafka and franz-go start again at
-    // the first sequence number that they gave up, and other clients may continue after the last.
-    const bool is_java = sender.library == ClientLibrary::java;
-    const bool may_continue = is_java || sender.library == ClientLibrary::other;
-    const bool is_suspect = batch.base_sequence == doubt->first_sequence
-                                ? !doubt->is_one_batch && !is_java
-                                : may_continue && doubt->last_sequence >= 0 &&
-                                      is_later_sequence(batch.base_sequence, doubt->last_sequence);
-    if (is_suspect) return ErrorCode::UNKNOWN_PRODUCER_ID;
-    doubt.reset();
-  } else if (doubt && is_later_sequence(batch.last_sequence, doubt->last_sequence)) {
-    *doubt = {doubt->first_sequence, batch.last_sequence, false};
-  } else if (!doubt && sender.connected_at < producer.aborted_at) {
-    doubt = Doubt{batch.base_sequence, batch.last_sequence};
-  }
   return ErrorCode::NONE;
 }
 

@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "broker/producer/abort_fence.h"
 #include "broker/producer/producer_states.h"
 #include "protocol/base/recent_senders.h"
 
@@ -21,8 +22,8 @@ class LeaderFence {
                                       const TransactionGuard& guard, MonoTime now) const;
   void on_appended(const TransactionMarker& marker, const TransactionGuard& guard, MonoTime now);
 
-  // For a transactional batch of a client, or the offsets that a group coordinator appends.
-  // Returns kLateRequest, or an error for the client.
+  // Checks a transactional batch of a client, or the offsets that a group coordinator appends.
+  // Returns NONE, kLateRequest, or an error for the client.
   ErrorCode admit(const ProducerBatch& batch, AppendOrigin origin, const Sender& sender,
                   const ProducerStates& producers, MonoTime now);
 
@@ -32,24 +33,12 @@ class LeaderFence {
     int64_t transaction_number = -1;
     LastRequest request;
   };
-  // The first batches after an abort came on a connection that was open before it, so they may be
-  // late ones. If they are, the client's own batches follow on another connection.
-  struct Doubt {
-    int32_t first_sequence = -1, last_sequence = -1;
-    bool is_one_batch = true;
-  };
   struct Producer {
     std::optional<Marker> marker;
     LastRequest records;
     ProducerEpoch records_epoch;
-    MonoTime aborted_at{};  // zero once later records are committed
-    MonoTime challenged{};  // the connection whose TxnOffsetCommit was refused since that abort
-    std::optional<Doubt> doubt;
+    AbortFence after_abort;
   };
-
-  void inherit_abort(Producer& producer, const ProducerEntry& entry) const;
-  static ErrorCode check_after_abort(Producer& producer, const ProducerBatch& batch,
-                                     const Sender& sender);
 
   RoleStart start_;
   LeaderEpoch first_epoch_, epoch_;

@@ -24,6 +24,12 @@ class LeaderFenceTest : public testing::Test {
     producers_.apply(marker);
     return "appended";
   }
+  void commit() {
+    const TransactionMarker marker{ProducerId(7), ProducerEpoch(0), 0, false, Offset(tick().us)};
+    fence_.on_appended(marker, {}, now_);
+    producers_.apply(marker);
+  }
+  Sender connect_kafkajs() { return {tick(), false, ClientLibrary::other, true}; }
   ErrorCode produce(const Sender& sender, int32_t sequence,
                     AppendOrigin origin = AppendOrigin::CLIENT) {
     const Offset offset(tick().us);
@@ -83,15 +89,100 @@ TEST_F(LeaderFenceTest, A10ATransactionThatLateBatchesMayHaveOpenedMustAbort) {
   EXPECT_EQ(produce(connect(ClientLibrary::other), 2), ErrorCode::UNKNOWN_PRODUCER_ID);
   fence_.on_leading(LeaderEpoch(4), false, tick());
   EXPECT_EQ(produce(connect(), 0), ErrorCode::UNKNOWN_PRODUCER_ID);
-  EXPECT_EQ(produce(connect(ClientLibrary::other), 2), ErrorCode::NONE);
+  EXPECT_EQ(produce(connect(ClientLibrary::other), 2), ErrorCode::UNKNOWN_PRODUCER_ID);
+  EXPECT_EQ(produce(connect(), 2), ErrorCode::NONE) << "librdkafka would have started again";
 }
 
-TEST_F(LeaderFenceTest, A10OffsetsNeedAProofThatTheirClientStillWaits) {
-  const Sender old = connect(), current = connect();
+TEST_F(LeaderFenceTest, A10JavaRetriesItsFirstAppendableBatchAfterAnAbort) {
+  const Sender java = connect(ClientLibrary::java);
+  ASSERT_EQ(produce(java, 0), ErrorCode::NONE);
+  abort(connect());
+  EXPECT_EQ(produce(java, 0), ErrorCode::NONE) << "the log rejects this one";
+  EXPECT_EQ(produce(java, 1), kRetryAfterAbort);
+  for (const int32_t sequence : {1, 2}) EXPECT_EQ(produce(java, sequence), ErrorCode::NONE);
+  abort(connect());
+  EXPECT_EQ(produce(java, 3), kRetryAfterAbort);
+  EXPECT_EQ(produce(connect(ClientLibrary::java), 3), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, A10OnlyACommitOfRecordsEndsTheEffectOfAnAbort) {
+  const Sender java = connect(ClientLibrary::java);
+  abort(connect());
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  commit();
+  EXPECT_EQ(produce(java, 0), kRetryAfterAbort);
+  EXPECT_EQ(produce(java, 0), ErrorCode::NONE);
+  commit();
+  fence_.on_leading(LeaderEpoch(4), false, tick());
+  EXPECT_EQ(produce(java, 1), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, AiokafkaContinuesAtANewLeaderAfterAnAbort) {
+  abort(connect());
+  ASSERT_EQ(produce(connect_kafkajs(), 0), ErrorCode::NONE);
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  EXPECT_EQ(produce(connect_kafkajs(), 1), ErrorCode::NONE);
+  fence_.on_leading(LeaderEpoch(4), false, tick());
+  EXPECT_EQ(commit_offsets(connect(ClientLibrary::other)), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, A10ABatchThatAiokafkaGaveUpWithoutALeaderIsRejected) {
+  const Sender old{tick(), true, ClientLibrary::other, true};
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  abort(connect());
+  EXPECT_EQ(produce(old, 0), kLateRequest);
+}
+
+TEST_F(LeaderFenceTest, A10ADiscardedBatchIsRejectedAfterACommitAtAnotherLeader) {
+  const Sender old = connect(), kafkajs{tick(), true, ClientLibrary::other, true};
+  abort(connect());
+  ASSERT_EQ(produce(connect(), 0), ErrorCode::NONE);
+  commit();
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  EXPECT_EQ(produce(old, 1), kLateRequest);
+  EXPECT_EQ(produce(kafkajs, 1), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, A10KafkajsMayStartAgainOnTheSameConnection) {
+  const Sender kafkajs = connect_kafkajs();
+  abort(connect());
+  for (const int32_t sequence : {0, 1}) ASSERT_EQ(produce(kafkajs, sequence), ErrorCode::NONE);
+  EXPECT_EQ(produce(kafkajs, 0), ErrorCode::UNKNOWN_PRODUCER_ID);
+}
+
+TEST_F(LeaderFenceTest, A10ATransactionThatLateOffsetsMayHaveOpenedMustAbort) {
+  const Sender old = connect();
+  abort(connect());
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(commit_offsets(old), ErrorCode::NONE);
+  EXPECT_EQ(commit_offsets(connect()), ErrorCode::ILLEGAL_GENERATION);
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  const Sender current = connect();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(commit_offsets(current), ErrorCode::ILLEGAL_GENERATION);
+  abort(connect());
+  EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
+  commit();
+  EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
+  EXPECT_EQ(commit_offsets(connect()), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, A10KafkajsMaySendOffsetsTwiceUnlessARequestMayHaveTimedOut) {
+  now_ = now_ + Duration::seconds(60);
+  const Sender kafkajs = connect_kafkajs();
+  ASSERT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
+  for (const bool is_slow : {false, true, false}) {
+    if (is_slow) now_ = now_ + AbortFence::kKafkajsTimeoutMin;
+    abort(connect());
+    EXPECT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
+    EXPECT_EQ(commit_offsets(kafkajs), is_slow ? ErrorCode::ILLEGAL_GENERATION : ErrorCode::NONE);
+  }
+}
+
+TEST_F(LeaderFenceTest, A10JavaRetriesItsFirstOffsetsAfterAnAbort) {
+  const Sender old = connect(ClientLibrary::java), current = connect(ClientLibrary::java);
   EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
   EXPECT_EQ(commit_offsets(old), kLateRequest);
   abort(connect());
-  EXPECT_EQ(commit_offsets(current), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  EXPECT_EQ(commit_offsets(current), kRetryAfterAbort);
   EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
   fence_.on_leading(LeaderEpoch(2), false, tick());
   EXPECT_EQ(commit_offsets(current), kLateRequest);

@@ -39,14 +39,14 @@ RememberedBatch& ProducerStates::Producer::push() {
 
 ProducerStates::Verdict ProducerStates::Producer::find_duplicate(const ProducerBatch& batch, const Sender& sender) const {
   if (last() == nullptr) return {};
-  // The stored batch may be a late one of an aborted transaction, which has taken the sequence numbers first. franz-go and kafkajs also reuse
-  // those of records that have failed.
+  // The stored batch may be a late one of an aborted transaction, which has taken the sequence numbers first.
   const bool is_other = sender.library == ClientLibrary::other;
-  const bool may_be_reused = sequences.has_aborted || sender.library == ClientLibrary::franz_go || (is_other && batch.transactional);
+  const bool may_be_reused = sequences.has_aborted || sender.reuses_sequences() || (is_other && batch.transactional);
   for (size_t i = guard_on("H43 a") ? 0 : batches_count; i < batches_count; ++i) {
     const RememberedBatch& known = batches[(batches_begin + i) % kBatchesRemembered];
     if ((known.aborted && guard_on("A6")) || known.base_sequence() != batch.base_sequence || known.last_sequence != batch.last_sequence) continue;
-    return may_be_reused && known.digest != 0 && known.digest != batch.digest && guard_on("A10 digest") ? Verdict{} : Verdict{known};
+    const bool is_newer = sender.library == ClientLibrary::franz_go && batch.base_timestamp > sequences.base_timestamp_max;
+    return may_be_reused && known.digest != 0 && (known.digest != batch.digest || is_newer) && guard_on("A10 digest") ? Verdict{} : Verdict{known};
   }
   const bool may_be_far_behind = sender.library == ClientLibrary::java || (is_other && !may_be_reused);
   if (!may_be_far_behind || batch.base_timestamp > sequences.base_timestamp_max) return {};
@@ -154,7 +154,7 @@ Result<ProducerStates::Verdict> ProducerStates::check(const ProducerBatch& batch
                      who() + " begins a new epoch with sequence " + std::to_string(batch.base_sequence) + " instead of 0"};
     } else {
       const int32_t last = producer->last() == nullptr ? kNoSequence : producer->last()->last_sequence;
-      // After this code, a transactional client aborts and bumps its epoch. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal for librdkafka.
+      // UNKNOWN_PRODUCER_ID makes a transactional client abort and bump its epoch. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal for librdkafka.
       if (producer->sequences.has_aborted && !follows(last, batch.base_sequence) && !skips_sequence(last, batch.base_sequence))
         return Error{ErrorCode::UNKNOWN_PRODUCER_ID, who() + " reuses sequence " + std::to_string(batch.base_sequence) + " after an abort"};
       if (!follows(last, batch.base_sequence))

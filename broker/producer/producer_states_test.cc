@@ -81,6 +81,22 @@ TEST(ProducerStates, H43AnOlderBatchIsReportedAsStoredOnlyIfItIs) {
   }
 }
 
+TEST(ProducerStates, A10OtherRecordsWithAReusedSequenceAreNotAcknowledged) {
+  ProducerStates states;
+  ProducerBatch stored = batch(0, 10, 1), other = stored;
+  stored.digest = 1;
+  other.digest = 2;
+  states.apply(stored);
+  const ProducerStates loaded = reloaded(states);
+  const TransactionGuard kafkajs{0, {.may_be_kafkajs = true}};
+  EXPECT_TRUE(loaded.check(stored, AppendOrigin::CLIENT, kafkajs)->duplicate_of);
+  EXPECT_EQ(loaded.check(other, AppendOrigin::CLIENT, kafkajs).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
+  EXPECT_EQ(duplicate_of(loaded, other), 10) << "Sarama encodes its retry with new timestamps";
+  stored.base_timestamp = 2000;
+  EXPECT_TRUE(loaded.check(stored, AppendOrigin::CLIENT, kafkajs).ok());
+  EXPECT_FALSE(loaded.check(stored, AppendOrigin::CLIENT, {0, {.library = ClientLibrary::franz_go}}).ok());
+}
+
 TEST(ProducerStates, A10AfterAnAbortOnlyAnEqualBatchIsADuplicate) {
   ProducerStates states;
   states.apply(marker(9, true));

@@ -424,6 +424,7 @@ Result<Partition::Appended> PartitionMonitor::add(Append& append, WallTime now, 
     // The fence must know whether a batch of the run has opened the transaction.
     if (const Status status = write_run(); !status) return status.error();
     const Result<std::optional<Offset>> stored = check_sender(append);
+    if (stored.code() == kRetryAfterAbort) admission_.on_rejected(idempotent, kRetryAfterAbort, surroundings_.clock.now());
     if (!stored) return stored.error();
     if (*stored) return Appended{{**stored, **stored, -1, log_->log->log_start(), log_->log->log_end(), true}, false};
   }

@@ -30,6 +30,8 @@ struct Peer {
   // The principal as releases up to 61bf79a spelled it, if that differs. ACLs, super.users and quotas match either spelling.
   std::string former_principal{};
   MonoTime connected_at{};  // when this broker accepted the connection
+  // LateRequests keeps the arrival of the last request, and the latest pause between two requests.
+  MonoTime last_request_at{}, pause_began{}, pause_ended{};
 };
 
 // The body of a response (no header), with the files that fill its holes, one slice a hole in order.

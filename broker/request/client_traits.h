@@ -53,13 +53,15 @@ inline bool is_repeated_admin_request(ApiKey api, const Peer& peer) {
   }
 }
 
-// For the requests of a producer. kafkajs gives no name, and sends those of a transaction in
-// version 1. It does not retry them, but neither does it leave a connection after a timeout.
+// Describes the sender of a producer's request. KafkaJS sends Produce in version 7, and the other
+// requests in version 1, which it does not retry. It keeps its connection after a timeout.
 inline Sender sender_of(Call& call) {
   const Peer& peer = call.peer();
-  const bool retries =
-      !peer.software_name.empty() || call.version() != 1 || call.client_id() == "sarama";
-  return {peer.connected_at, retries, library_of(peer)};
+  const bool is_produce = static_cast<ApiKey>(call.api_key()) == ApiKey::PRODUCE;
+  const bool may_be_kafkajs = peer.software_name.empty() &&
+                              call.version() == (is_produce ? 7 : 1) &&
+                              call.client_id() != "sarama";
+  return {peer.connected_at, is_produce || !may_be_kafkajs, library_of(peer), may_be_kafkajs};
 }
 
 }  // namespace quokka

@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "broker/request/client_traits.h"
 #include "protocol/base/guard.h"
@@ -56,7 +57,7 @@ Key key_of_broker(Call& call) {
         return {};
       return hash_of({"fetch", client});
     case ApiKey::DESCRIBE_CLUSTER:
-      // Several links share these client ids.
+      // Several links share these client ids. The second one is that of release 0.4.0.
       if (client.ends_with("link-check") || client.ends_with("link-offsets")) return {};
       return decoded<DescribeClusterRequest>(call, [&](const auto& request) {
         return request.link_orders.empty() ? Key() : hash_of({"link", client});
@@ -129,6 +130,22 @@ Key key_of_copy(Call& call) {
 
 }  // namespace
 }  // namespace late_requests
+
+// Delayed requests arrive together after a pause. A change at the very start of the pause is that
+// of the connection's own last request.
+bool LateRequests::may_precede_change(Call& call, MonoTime changed_at) {
+  using late_requests::kCopyAgeMin;
+  Peer& peer = call.peer();
+  const MonoTime now = call.arrived();
+  const MonoTime previous = std::max(peer.connected_at, std::exchange(peer.last_request_at, now));
+  if (now - previous > kCopyAgeMin) {
+    peer.pause_began = previous;
+    peer.pause_ended = now;
+  }
+  return changed_at - peer.pause_began > kCopyAgeMin && now - peer.pause_ended < kCopyAgeMin &&
+         (changed_at <= peer.pause_ended || now == peer.pause_ended) &&
+         repeats_admin_requests(peer);
+}
 
 bool LateRequests::admit(Call& call) {
   const Peer& peer = call.peer();

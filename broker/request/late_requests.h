@@ -15,6 +15,9 @@ class LateRequests {
  public:
   // Returns false if the connection must be closed, which makes a live sender retry.
   bool admit(Call& call);
+  // Returns true if another broker may have executed the request's retry at `changed_at`, while the
+  // connection was idle. Call it for every request.
+  static bool may_precede_change(Call& call, MonoTime changed_at);
 
  private:
   // Each kind has its own limit, so that clients cannot displace what is known about brokers.

@@ -10,6 +10,7 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/join_group.h"
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/share_acknowledge.h"
@@ -31,7 +32,8 @@ class LateRequestsTest : public testing::Test {
                      std::make_shared<CallOutcome>());
     call.peer().connected_at = MonoTime{connected_at};
     call.peer().software_name = software_;
-    return requests.admit(call);
+    call.peer().last_request_at = last_request_at_;
+    return requests.admit(call) && !LateRequests::may_precede_change(call, changed_at_);
   }
   // `late` arrives on an older connection, after `newer`. Its retry must always be admitted.
   bool is_refused(const auto& late, const auto& newer) {
@@ -43,6 +45,7 @@ class LateRequestsTest : public testing::Test {
   }
 
   ManualLoop loop_;
+  MonoTime changed_at_{}, last_request_at_{};
   std::string software_ = "apache-kafka-java";
 };
 
@@ -86,6 +89,19 @@ TEST_F(LateRequestsTest, A10AnAdminRequestIsRefusedOnlyAfterItsOwnRetry) {
   EXPECT_FALSE(is_refused(create, other));
   software_ = "librdkafka";
   EXPECT_FALSE(is_refused(first, retry));
+}
+
+TEST_F(LateRequestsTest, A10AChangeDuringTheSilenceOfAConnectionMayHaveBeenItsRetry) {
+  LateRequests requests;
+  const IncrementalAlterConfigsRequest request;
+  changed_at_ = last_request_at_ = loop_.now();
+  loop_.advance(Duration::seconds(30));
+  EXPECT_TRUE(admit(requests, request, 1));
+  changed_at_ = changed_at_ + Duration::seconds(2);
+  EXPECT_FALSE(admit(requests, request, 1));
+  EXPECT_TRUE(admit(requests, request, changed_at_.us));
+  software_ = "librdkafka";
+  EXPECT_TRUE(admit(requests, request, 1)) << "it would not retry";
 }
 
 }  // namespace

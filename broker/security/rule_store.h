@@ -40,6 +40,11 @@ class RuleStore final : public ZookeeperListener {
   void change_for(const Requester& requester, const ResourcePattern& resource, Edit edit,
                   Function<void(Status)> done);
 
+  // Returns when this broker last learned of a change. Any thread may call it.
+  MonoTime changed_at() const {
+    return std::max(literal_changes_.changed_at(), prefixed_changes_.changed_at());
+  }
+
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent, const std::string&) override {}
 

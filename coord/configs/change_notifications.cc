@@ -128,6 +128,7 @@ void ChangeNotifications::on_children(const std::vector<std::string>& children) 
 }
 
 void ChangeNotifications::hand_over(std::vector<Change> changes, int64_t last) {
+  if (!changes.empty()) changed_at_ = loop_.now();
   if (changes.empty()) {
     last_handled_ = last;
     return end_look();

@@ -2,6 +2,7 @@
 // broker handles those it has not seen, in order, and anyone removes those that are old.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -36,6 +37,8 @@ class ChangeNotifications final : public ZookeeperListener {
   void start(Handler handler, Task reload);
   // Calls `reload` after a pause. The owner calls this when it has failed to read something.
   void reload_later();
+  // Returns when the handler was last given a change. Any thread may call it.
+  MonoTime changed_at() const { return changed_at_; }
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
@@ -62,6 +65,7 @@ class ChangeNotifications final : public ZookeeperListener {
   bool was_disconnected_ = false;    // since the last listing
   bool is_new_session_ = false;      // since the last listing
   int64_t last_handled_ = -1;
+  std::atomic<MonoTime> changed_at_{MonoTime()};
   std::map<std::string, int64_t> created_ms_;  // of children that were read
   bool looking_ = false;
   bool look_again_ = false;

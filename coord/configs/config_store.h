@@ -60,6 +60,8 @@ class ConfigStore final : public ZookeeperListener {
   const std::map<std::string, znodes::ConfigMap, std::less<>>& all() const { return configs_; }
   // The paths of the entities whose latest read has failed.
   const std::set<std::string>& unread() const { return unread_; }
+  // Returns when this broker last learned of a change. Any thread may call it.
+  MonoTime changed_at() const { return std::max(notifications_.changed_at(), group_notifications_.changed_at()); }
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;

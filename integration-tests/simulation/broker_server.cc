@@ -201,6 +201,8 @@ void BrokerServer::Connection::cut_frames() {
     exchange->arrived = loop_.now();
     exchange->peer.address = peer_;
     exchange->peer.connected_at = connected_at_;
+    // Simulated clients send no ApiVersions request.
+    if (head->client_id == "apache-kafka-java" || head->client_id == "librdkafka") exchange->peer.software_name = head->client_id;
     exchange->peer.listener = server_.inter_broker_;
     exchange->peer.principal = "User:ANONYMOUS";
     exchange->peer.inter_broker = true;

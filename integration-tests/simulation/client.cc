@@ -29,7 +29,7 @@ ClientConnection& Client::connection(int broker) {
     ClientSettings settings;
     settings.host = "b" + std::to_string(broker + shape_.host_offset);
     settings.port = BrokerServer::kPort;
-    settings.client_id = machine_.host;
+    settings.client_id = library_.empty() ? machine_.host : library_;
     settings.connect_timeout = Duration::seconds(3);
     settings.request_timeout = kRequestTimeout;
     slot = std::make_unique<ClientConnection>(loop_, *streams_, settings);

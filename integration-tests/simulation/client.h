@@ -60,6 +60,7 @@ class Client {
   Machine machine_;
   SimulatedLoop loop_;
   std::unique_ptr<Streams> streams_;
+  std::string library_;  // If it is set, the client behaves as this library does, and has its name as the client id.
 
  private:
   std::map<int, std::unique_ptr<ClientConnection>> connections_;

@@ -71,7 +71,9 @@ TransactionWriter::TransactionWriter(Agenda& agenda, Network& network, const Clu
     : CoordinatedClient(agenda, network, shape, id, "t" + std::to_string(id), Kind::TRANSACTION),
       number_(static_cast<uint32_t>(id)),
       transactions_(transactions),
-      history_(history) {}
+      history_(history) {
+  if (id % 3 != 0) library_ = id % 3 == 1 ? "librdkafka" : "apache-kafka-java";
+}
 
 void TransactionWriter::start() {
   loop_.post([this] { obtain_id(); });
@@ -211,7 +213,8 @@ void TransactionWriter::produce() {
     if (!is_temporary(error)) return give_up(false);
     refresh();
     if (draw().one_in(3)) {
-      sequences_[batches_[next_batch_].partition] -= static_cast<int32_t>(batches_[next_batch_].count);
+      // Java continues after a batch that expires while its transaction ends.
+      if (library_ != "apache-kafka-java") sequences_[batches_[next_batch_].partition] -= static_cast<int32_t>(batches_[next_batch_].count);
       commits_ = false;
       return end();
     }

@@ -8,7 +8,7 @@ init                  Creates a transactional producer, and gets its producer id
 begin, commit, abort  Begins or ends a transaction.
 send                  Writes NUMBER to each partition, and waits for all acknowledgements.
 offsets               Adds NUMBER to the transaction as the group's offset of partition 0.
-idempotent            Only Java: creates a producer without transactions.
+idempotent            Only Java and KafkaJS: creates a producer without transactions.
 enqueue               Only Java: writes NUMBER without waiting. `send` does not wait for it.
 flush                 Only Java: waits for the enqueued records, and fails if one has failed.
 """

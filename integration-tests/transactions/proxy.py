@@ -39,12 +39,30 @@ class Hold:
         assert self.handled.wait(PATIENCE_S), "The broker neither responds nor disconnects"
 
 
+class Stall:
+    """Delays a client's requests with an API key, while the client keeps its connection."""
+
+    def __init__(self, api_key: int) -> None:
+        self.api_key = api_key
+        self.requests: list[bytes] = []
+        # Once this is set, the next such request follows the delayed ones.
+        self.has_ended = False
+
+    def filter(self, request: bytes) -> bytes:
+        self.requests.append(request)
+        if not self.has_ended:
+            return b""
+        requests, self.requests = self.requests, []
+        return b"".join(requests)
+
+
 class Proxy:
-    """Forwards each connection with two threads. `holds` is indexed by client id."""
+    """Forwards each connection with two threads. `holds` and `stalls` are indexed by client id."""
 
     def __init__(self, broker_port: int) -> None:
         self.broker_port = broker_port
         self.holds: dict[str, Hold] = {}
+        self.stalls: dict[str, Stall] = {}
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
@@ -66,7 +84,11 @@ class Proxy:
             for request in requests:
                 # request := size:int32 api_key:int16 version:int16 correlation_id:int32 client_id
                 api_key, id_length = struct.unpack_from(">4xh6xh", request)
-                hold = self.holds.get(request[14 : 14 + id_length].decode())
+                client_id = request[14 : 14 + id_length].decode()
+                if (stall := self.stalls.get(client_id)) and stall.api_key == api_key:
+                    upstream.sendall(stall.filter(request))
+                    continue
+                hold = self.holds.get(client_id)
                 if hold and hold.api_key == api_key:
                     if not hold.requests:
                         hold.requests, hold.upstream = [request], upstream

@@ -22,7 +22,7 @@ from brokers import PATIENCE_S, Brokers, wait_until
 from confluent_kafka import OFFSET_BEGINNING, OFFSET_INVALID, Consumer, KafkaError, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec
 from driver import Driver, driver_commands
-from proxy import Hold, Proxy
+from proxy import Hold, Proxy, Stall
 
 REQUEST_TIMEOUT_MS = 3000
 FAILOVER_REQUEST_TIMEOUT_MS = 15000
@@ -78,6 +78,10 @@ class Scenario:
 
     def run(self, commands: str, number: int = 0) -> None:
         self.setup.driver.run(self.producer, commands, number)
+
+    def expect_error(self, command: str, number: int, pattern: str) -> None:
+        response = self.setup.driver.attempt(self.producer, command, number)
+        assert re.search(pattern, response), f"`{command} {number}` returns: {response}"
 
     def start(self) -> None:
         # This waits for the group coordinator to load, which KafkaJS does not do.
@@ -145,6 +149,45 @@ def test_late_request(scenario: Scenario, api: str, outcomes: list[str], closes:
     scenario.transact("commit", 3)
 
 
+def test_stalled_offsets(scenario: Scenario) -> None:
+    """The offsets of an aborted transaction arrive in the next one, on the same connection."""
+    stall = scenario.setup.proxy.stalls[scenario.name] = Stall(HELD_APIS["TxnOffsetCommit"])
+    scenario.start()
+    scenario.run("begin send", 1)
+    scenario.expect_error("offsets", 1, "timed out")
+    scenario.end("abort", 1)
+    stall.has_ended = True
+    scenario.run("begin send", 2)
+    scenario.expect_error("offsets", 2, "generation")
+    scenario.end("abort", 2)
+    scenario.transact("commit", 3)
+
+
+def test_reused_sequence(scenario: Scenario) -> None:
+    """Record 2 is stored after its timeout, and record 3 gets the same sequence number."""
+    scenario.run("idempotent send", 1)
+    stall = scenario.setup.proxy.stalls[scenario.name] = Stall(HELD_APIS["Produce"])
+    scenario.expect_error("send", 2, "timed out")
+    stall.has_ended = True
+    scenario.expect_error("send", 3, "out of order")
+    scenario.run("send", 2)
+    scenario.run("send", 3)
+    scenario.committed = [1, 2, 3]
+    scenario.check_records()
+
+
+def test_offsets_after_abort(scenario: Scenario) -> None:
+    """A lost connection fails at most the first transaction after an abort."""
+    scenario.start()
+    scenario.transact("abort", 1)
+    scenario.run("begin send offsets", 2)
+    scenario.setup.proxy.holds[scenario.name] = Hold(HELD_APIS["TxnOffsetCommit"])
+    response = scenario.setup.driver.attempt(scenario.producer, "offsets", 2)
+    assert response == "ok" or "ILLEGAL_GENERATION" in response, response
+    scenario.end("commit" if response == "ok" else "abort", 2)
+    scenario.transact("commit", 3)
+
+
 def test_outcomes(scenario: Scenario) -> None:
     scenario.start()
     for number, outcome in enumerate(["abort", "commit", "commit", "abort", "abort"], 1):
@@ -205,7 +248,11 @@ def list_tests(client: str, broker_count: int) -> Tests:
     if broker_count == 3:
         return {f"{client}.failover": test_failover} if client.startswith("java") else {}
     tests: Tests = {f"{client}.outcomes": test_outcomes, f"{client}.fencing": test_fencing}
+    if client == "kafkajs":
+        tests["kafkajs.stalled-offsets"] = test_stalled_offsets
+        tests["kafkajs.reused-sequence"] = test_reused_sequence
     if client in ("librdkafka", "java39", "java44", "franz-go"):
+        tests[f"{client}.offsets-after-abort"] = test_offsets_after_abort
         orders = ("commit-abort", "abort-commit")
         for api, order, connection in product(HELD_APIS, orders, ("closed", "open")):
             tests[f"{client}.late.{api}.{order}.{connection}"] = partial(

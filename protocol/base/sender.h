@@ -22,10 +22,14 @@ struct Sender {
   // When this broker accepted the connection, which also identifies it. It is zero for the broker's
   // own work, which is never late.
   MonoTime connected_at{};
-  // The client retries this request after a refusal, so it may be refused as a precaution.
+  // The client retries this request after a rejection, so it may be rejected as a precaution.
   bool retries = false;
   ClientLibrary library = ClientLibrary::other;
+  bool may_be_kafkajs = false;  // It sends no name, so its library is `other`.
 
+  // These clients give the sequence numbers of a failed batch to other records, even if it was
+  // stored.
+  bool reuses_sequences() const { return may_be_kafkajs || library == ClientLibrary::franz_go; }
   bool is_local() const { return connected_at == MonoTime(); }
   bool operator==(const Sender&) const = default;
 };
@@ -48,7 +52,7 @@ class RoleStart {
   // `has_predecessor` is false for a new partition.
   void begin(MonoTime now, bool has_predecessor) { at_ = has_predecessor ? now : MonoTime(); }
   MonoTime time() const { return at_; }
-  // Returns false if a request from `sender` must be refused, because it may be older than those
+  // Returns false if a request from `sender` must be rejected, because it may be older than those
   // that the predecessor has executed.
   bool precedes(const Sender& sender, MonoTime now) const {
     return sender.is_local() || !sender.retries || sender.connected_at >= at_ ||

@@ -47,8 +47,12 @@ BenchTopic::~BenchTopic() {
   request.topic_names = {&name, 1};
   request.timeout_ms = client_.settings().request_timeout_ms();
   constexpr int16_t kLastWithNamesOnly = 5;
-  const auto answer =
-      client_.call<DeleteTopicsResponse>(client_.controller(), request, kLastWithNamesOnly);
+  const auto attempt = [&] {
+    return client_.call<DeleteTopicsResponse>(client_.controller(), request, kLastWithNamesOnly);
+  };
+  auto answer = attempt();
+  // After a leader change, the controller rejects a deletion on a connection that was idle.
+  if (!answer) answer = attempt();
   const ErrorCode code = answer ? answer->message.responses.front().error_code : answer.code();
   if (code != ErrorCode::NONE)
     warn("topic " + name_ + " is left and needs to be deleted: " + std::string(quokka::name(code)));

@@ -7,16 +7,21 @@ console.info = console.log = console.error; // Standard output is reserved for r
 
 async function run(key, command, number) {
   const name = key.split("/")[0];
+  // The guarantee needs this timeout or a longer one.
+  const config = { clientId: name, brokers: [process.argv[3]], requestTimeout: 10000 };
   switch (command) {
     case "init": // KafkaJS gets its producer id with the first transaction.
-      producers[key] = new Kafka({ clientId: name, brokers: [process.argv[3]] })
+      producers[key] = new Kafka(config)
         .producer({ transactionalId: name, idempotent: true, maxInFlightRequests: 1 });
+      return producers[key].connect();
+    case "idempotent":
+      producers[key] = new Kafka(config).producer({ idempotent: true, retry: { retries: 1 } });
       return producers[key].connect();
     case "begin":
       transactions[key] = await producers[key].transaction();
       return;
     case "send":
-      return transactions[key].send({
+      return (transactions[key] ?? producers[key]).send({
         topic: name,
         messages: [0, 1].map((partition) => ({ partition, value: number })),
       });
