@@ -85,7 +85,8 @@ void Dispatch::handle_unless_closed(const HandledApi& api, CallPtr call) {
   const auto has_closed = std::make_shared<bool>(false);
   call->on_departure([has_closed](Departure) { *has_closed = true; });
   Loop& loop = call->loop();
-  loop.call_after(kRoundTripMax, [this, &api, has_closed, call = std::move(call)]() mutable {
+  const MonoTime deadline = call->peer().pause_ended + kRoundTripMax;
+  loop.call_at(deadline, [this, &api, has_closed, call = std::move(call)]() mutable {
     if (*has_closed) return call->close(kRequestMayBeLate);
     handle(api, std::move(call));
   });

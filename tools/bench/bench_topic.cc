@@ -54,7 +54,7 @@ BenchTopic::~BenchTopic() {
   // After a leader change, the controller rejects a deletion on a connection that was idle.
   if (!answer) answer = attempt();
   const ErrorCode code = answer ? answer->message.responses.front().error_code : answer.code();
-  if (code != ErrorCode::NONE)
+  if (code != ErrorCode::NONE && code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
     warn("topic " + name_ + " is left and needs to be deleted: " + std::string(quokka::name(code)));
 }
 
