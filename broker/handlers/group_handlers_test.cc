@@ -311,7 +311,7 @@ TEST_F(GroupHandlersTest, OffsetsInATransactionHaveTheTopicMade) {
   EXPECT_EQ(add(), ErrorCode::NONE);
   const auto verify = [&] {
     std::vector<ErrorCode> errors;
-    broker_->transactions->verify("id", {request.producer_id, request.producer_epoch}, {{std::string(kGroupMetadataTopic), PartitionIndex(1)}},
+    broker_->transactions->verify({"id", {request.producer_id, request.producer_epoch}, {{std::string(kGroupMetadataTopic), PartitionIndex(1)}}},
                                   [&](std::vector<ErrorCode> found) { errors = std::move(found); });
     loop().advance(Duration::millis(10));
     return errors;

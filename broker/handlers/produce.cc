@@ -295,7 +295,7 @@ void Produce::verify(std::vector<size_t> places) {
   }
   call_->hold_next();
   watch_departure();
-  parts_.verifier.verify(std::string(*request().transactional_id), producer, partitions,
+  parts_.verifier.verify({std::string(*request().transactional_id), producer, partitions},
                          [self = shared_from_this(), places = std::move(places)](std::vector<ErrorCode> errors) mutable {
                            Loop& loop = self->loop_;
                            loop.post([self = std::move(self), places = std::move(places), errors = std::move(errors)] {

@@ -77,9 +77,10 @@ void verify_and_commit(const Parts& parts, const std::shared_ptr<Asked>& asked, 
   batch.transactional = true;
   const auto guard = partition->begin_verification(batch);
   if (!guard) return asked->refuse(ErrorCode::NOT_COORDINATOR);
-  if (!*guard) return commit(parts, asked);
-  transaction.guard = (*guard)->number;
-  parts.verifier.verify(transactional_id, {transaction.producer, transaction.epoch}, {offsets}, [parts, asked](std::vector<ErrorCode> errors) {
+  const int32_t additions_min = partition->additions_needed(batch, transaction.sender);
+  if (!*guard && additions_min == 0) return commit(parts, asked);
+  if (*guard) transaction.guard = (*guard)->number;
+  parts.verifier.verify({transactional_id, {transaction.producer, transaction.epoch}, {offsets}, additions_min}, [parts, asked](std::vector<ErrorCode> errors) {
     ErrorCode error = errors.front();
     if (error == ErrorCode::NONE) return commit(parts, asked);
     if (error == ErrorCode::TRANSACTION_ABORTABLE && asked->call->version() < 4) error = ErrorCode::INVALID_TXN_STATE;

@@ -53,32 +53,24 @@ bool AbortFence::conflicts_with_suspect(const Sender& sender, const ProducerBatc
   const bool has_reconnected = sender.connected_at != suspect_->connected_at;
   if (batch.base_sequence == suspect_->first_sequence)
     return !suspect_->is_one_batch && (has_reconnected || sender.may_be_kafkajs);
-  // aiokafka looks like KafkaJS. It would commit without the rejected batch.
+  // may_be_kafkajs includes aiokafka, which would commit without the rejected batch.
   return has_reconnected && sender.library == ClientLibrary::other && !sender.may_be_kafkajs &&
          is_later_sequence(batch.base_sequence, suspect_->last_sequence);
 }
 
 // Late offsets are appended only after an AddOffsetsToTxn, so the client's current ones follow.
-ErrorCode AbortFence::admit_offsets(const ProducerEntry& stored, const Sender& sender,
-                                    MonoTime now) {
-  const MonoTime previous = std::exchange(offsets_at_, now);
+ErrorCode AbortFence::admit_offsets(const ProducerEntry& stored, const Sender& sender) {
   if (!stored.sequences->follows_abort) return ErrorCode::NONE;
   // ILLEGAL_GENERATION would be fatal for aiokafka.
   if (sender.library == ClientLibrary::java ||
       (sender.library == ClientLibrary::other && sender.retries))
     return require_retry(sender);
   if (stored.open_transaction_start.value >= 0) {
-    const bool conflicts =
-        suspect_ && (suspect_->may_have_timed_out || sender.connected_at != suspect_->connected_at);
+    const bool conflicts = suspect_ && sender.connected_at != suspect_->connected_at;
     return conflicts ? ErrorCode::ILLEGAL_GENERATION : ErrorCode::NONE;
   }
   suspect_.reset();
-  if (sender.connected_at >= aborted_at_) return ErrorCode::NONE;
-  suspect_ = Suspect{sender.connected_at};
-  if (sender.may_be_kafkajs && aborted_at_ - previous >= kKafkajsTimeoutMin) {
-    suspect_->may_have_timed_out = true;
-    offsets_at_ = previous;
-  }
+  if (sender.connected_at < aborted_at_) suspect_ = Suspect{sender.connected_at};
   return ErrorCode::NONE;
 }
 

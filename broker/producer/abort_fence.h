@@ -19,19 +19,14 @@ inline constexpr ErrorCode kRetryAfterAbort = ErrorCode::COORDINATOR_LOAD_IN_PRO
 // log's state of a producer that has aborted in its current epoch.
 class AbortFence {
  public:
-  // KafkaJS is expected to wait at least this long for a response. Its default is 30 seconds.
-  static constexpr Duration kKafkajsTimeoutMin = Duration::seconds(10);
-
   void on_abort(MonoTime now);
-  // Call this for the offsets of a producer that has not aborted.
-  void on_offsets(MonoTime now) { offsets_at_ = now; }
   // Call this before the first request of a leadership that began at `since`.
   void inherit(const ProducerEntry& stored, MonoTime since);
 
   // These return NONE, kRetryAfterAbort, or an error after which the client aborts.
   ErrorCode admit_batch(const ProducerEntry& stored, const Sender& sender,
                         const ProducerBatch& batch);
-  ErrorCode admit_offsets(const ProducerEntry& stored, const Sender& sender, MonoTime now);
+  ErrorCode admit_offsets(const ProducerEntry& stored, const Sender& sender);
 
  private:
   // The requests of the open transaction that came on a connection from before the abort.
@@ -39,15 +34,13 @@ class AbortFence {
     MonoTime connected_at;  // It is zero if another leader has appended them.
     int32_t first_sequence = -1, last_sequence = -1;
     bool is_one_batch = true;
-    bool may_have_timed_out = false;  // KafkaJS may have given up these offsets.
   };
 
   ErrorCode require_retry(const Sender& sender);
   bool conflicts_with_suspect(const Sender& sender, const ProducerBatch& batch) const;
 
   MonoTime aborted_at_{};
-  MonoTime retrying_{};    // the connection that has got kRetryAfterAbort since the abort
-  MonoTime offsets_at_{};  // the last arrival of offsets, except those that may have timed out
+  MonoTime retrying_{};  // the connection that has got kRetryAfterAbort since the abort
   std::optional<Suspect> suspect_;
 };
 

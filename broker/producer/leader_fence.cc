@@ -1,5 +1,7 @@
 #include "broker/producer/leader_fence.h"
 
+#include <algorithm>
+
 #include "protocol/base/guard.h"
 
 namespace quokka {
@@ -8,7 +10,8 @@ namespace {
 // Returns true if AbortFence cannot check a batch that was sent to an earlier leadership.
 bool needs_new_connection(const ProducerEntry& stored, const Sender& sender) {
   if (stored.open_transaction_start.value >= 0) return true;
-  // aiokafka, which looks like KafkaJS, gives up a batch only while its partition has no leader.
+  // The Produce requests of aiokafka also have may_be_kafkajs. That client gives up a batch only
+  // while its partition has no leader.
   if (stored.sequences->follows_abort) return sender.may_be_kafkajs;
   // The commits at another leader may have reused only some of the discarded sequence numbers.
   return sender.library == ClientLibrary::librdkafka || sender.library == ClientLibrary::franz_go;
@@ -80,15 +83,30 @@ ErrorCode LeaderFence::admit(const ProducerBatch& batch, AppendOrigin origin, co
     const ProducerEntry stored = *producers.find(batch.producer_id);
     if (batch.producer_epoch != producer.records_epoch)
       producer.after_abort.inherit(stored, start_.time());
-    const ErrorCode error = is_offsets ? producer.after_abort.admit_offsets(stored, sender, now)
+    const ErrorCode error = is_offsets ? producer.after_abort.admit_offsets(stored, sender)
                                        : producer.after_abort.admit_batch(stored, sender, batch);
     if (error != ErrorCode::NONE) return error;
-  } else {
-    producer.after_abort.on_offsets(now);
+    if (is_offsets && stored.open_transaction_start.value < 0)
+      producer.offset_commits = 1;
+    else if (producer.offset_commits > 0)
+      producer.offset_commits = std::min(producer.offset_commits + 1, INT32_MAX - 1);
   }
   producer.records = {sender.connected_at, now};
   producer.records_epoch = batch.producer_epoch;
   return ErrorCode::NONE;
+}
+
+int32_t LeaderFence::additions_needed(const ProducerBatch& offsets, const Sender& sender,
+                                      const ProducerStates& producers) const {
+  if (!producers.has_aborted(offsets.producer_id, offsets.producer_epoch)) return 0;
+  const ProducerEntry stored = *producers.find(offsets.producer_id);
+  // A commit at another leader does not show that KafkaJS's connection to this one has recovered.
+  // librdkafka must open a new connection in that case.
+  const bool is_counted = sender.may_be_kafkajs || (sender.library == ClientLibrary::librdkafka &&
+                                                    stored.sequences->follows_abort);
+  if (!is_counted || stored.open_transaction_start.value < 0) return 0;
+  const Producer* known = producers_.find(offsets.producer_id);
+  return known != nullptr && known->offset_commits > 0 ? known->offset_commits + 1 : INT32_MAX;
 }
 
 }  // namespace quokka

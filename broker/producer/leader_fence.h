@@ -26,6 +26,12 @@ class LeaderFence {
   // Returns NONE, kLateRequest, or an error for the client.
   ErrorCode admit(const ProducerBatch& batch, AppendOrigin origin, const Sender& sender,
                   const ProducerStates& producers, MonoTime now);
+  // A client that keeps its connection after a timeout sends its current offsets behind the late
+  // ones. It announces each TxnOffsetCommit with an AddOffsetsToTxn, so late ones show as a
+  // surplus. Returns how many of those the coordinator must confirm before these offsets are
+  // appended.
+  int32_t additions_needed(const ProducerBatch& offsets, const Sender& sender,
+                           const ProducerStates& producers) const;
 
  private:
   struct Marker {
@@ -37,6 +43,7 @@ class LeaderFence {
     std::optional<Marker> marker;
     LastRequest records;
     ProducerEpoch records_epoch;
+    int32_t offset_commits = 0;  // in the open transaction, or 0 if another leader has opened it
     AbortFence after_abort;
   };
 

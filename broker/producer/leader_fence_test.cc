@@ -165,16 +165,29 @@ TEST_F(LeaderFenceTest, A10ATransactionThatLateOffsetsMayHaveOpenedMustAbort) {
   EXPECT_EQ(commit_offsets(connect()), ErrorCode::NONE);
 }
 
-TEST_F(LeaderFenceTest, A10KafkajsMaySendOffsetsTwiceUnlessARequestMayHaveTimedOut) {
-  now_ = now_ + Duration::seconds(60);
+TEST_F(LeaderFenceTest, A10FurtherOffsetsAfterAnAbortNeedTheirOwnAddOffsetsRequests) {
   const Sender kafkajs = connect_kafkajs();
+  const auto needed = [&](const Sender& sender) {
+    ProducerBatch offsets;
+    offsets.producer_id = ProducerId(7);
+    offsets.producer_epoch = ProducerEpoch(0);
+    return fence_.additions_needed(offsets, sender, producers_);
+  };
   ASSERT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
-  for (const bool is_slow : {false, true, false}) {
-    if (is_slow) now_ = now_ + AbortFence::kKafkajsTimeoutMin;
-    abort(connect());
-    EXPECT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
-    EXPECT_EQ(commit_offsets(kafkajs), is_slow ? ErrorCode::ILLEGAL_GENERATION : ErrorCode::NONE);
+  EXPECT_EQ(needed(kafkajs), 0);
+  abort(connect());
+  for (const int32_t additions : {0, 2, 3}) {
+    EXPECT_EQ(needed(kafkajs), additions);
+    EXPECT_EQ(needed(connect()), additions);
+    EXPECT_EQ(needed(connect(ClientLibrary::franz_go)), 0) << "it adds a group only once";
+    ASSERT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
   }
+  commit();
+  ASSERT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
+  EXPECT_EQ(needed(kafkajs), 2);
+  EXPECT_EQ(needed(connect()), 0);
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  EXPECT_EQ(needed(kafkajs), INT32_MAX);
 }
 
 TEST_F(LeaderFenceTest, A10JavaRetriesItsFirstOffsetsAfterAnAbort) {

@@ -77,6 +77,15 @@ struct EndTransaction {
   Sender sender{};
 };
 
+// Asks whether the producer may write to these partitions (KIP-890).
+struct Verification {
+  std::string id;
+  TransactionalProducer producer;
+  std::vector<TopicPartition> partitions;
+  // A partition gets ILLEGAL_GENERATION if the transaction has had fewer AddOffsetsToTxn requests for it.
+  int32_t additions_min = 0;
+};
+
 struct TransactionWrite {
   uint64_t number = 0;  // for on_written
   std::vector<StoredTransaction> records;

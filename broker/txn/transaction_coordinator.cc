@@ -50,16 +50,12 @@ void TransactionCoordinator::end(EndTransaction end, TransactionShard::Done done
       [](ErrorCode error, auto answer) { answer({error, {}}); });
 }
 
-void TransactionCoordinator::verify(std::string id, TransactionalProducer producer, std::vector<TopicPartition> partitions,
-                                    Function<void(std::vector<ErrorCode>)> done) {
-  const size_t count = partitions.size();
-  if (id.empty()) return done(std::vector<ErrorCode>(count, ErrorCode::INVALID_REQUEST));
-  const std::string holder = id;
+void TransactionCoordinator::verify(Verification asked, Function<void(std::vector<ErrorCode>)> done) {
+  const size_t count = asked.partitions.size();
+  if (asked.id.empty()) return done(std::vector<ErrorCode>(count, ErrorCode::INVALID_REQUEST));
+  const std::string holder = asked.id;
   shards_.with_shard_of(
-      holder, std::move(done),
-      [id = std::move(id), producer, partitions = std::move(partitions)](TransactionShard& shard, auto answer) {
-        shard.verify(id, producer, partitions, std::move(answer));
-      },
+      holder, std::move(done), [asked = std::move(asked)](TransactionShard& shard, auto answer) { shard.verify(asked, std::move(answer)); },
       [count](ErrorCode error, auto answer) { answer(std::vector<ErrorCode>(count, error)); });
 }
 

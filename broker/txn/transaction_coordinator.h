@@ -53,7 +53,7 @@ class TransactionCoordinator {
   void init(InitTransactions init, TransactionShard::Done done);
   void add_partitions(std::string id, TransactionalProducer producer, std::set<TopicPartition> partitions, Sender sender, TransactionShard::Done done);
   void end(EndTransaction end, TransactionShard::Done done);
-  void verify(std::string id, TransactionalProducer producer, std::vector<TopicPartition> partitions, Function<void(std::vector<ErrorCode>)> done);
+  void verify(Verification asked, Function<void(std::vector<ErrorCode>)> done);
   void describe(std::string id, Function<void(Result<TransactionRecord>)> done);
   // All of this broker; COORDINATOR_LOAD_IN_PROGRESS if a shard is being loaded.
   void list(Function<void(ErrorCode, std::vector<TransactionOverview>)> done);

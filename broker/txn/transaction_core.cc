@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/base/guard.h"
+#include "protocol/base/topic_name.h"
 
 namespace quokka {
 
@@ -119,6 +120,11 @@ TransactionEffects TransactionCore::on_add_partitions(TransactionRequestId reque
   if (record->producer.epoch != producer.epoch) return answer(request, ErrorCode::PRODUCER_FENCED);
   if (is_busy(id)) return answer(request, ErrorCode::CONCURRENT_TRANSACTIONS);
   const bool is_open = record->status == TransactionStatus::ONGOING;
+  for (const TopicPartition& each : partitions) {
+    if (each.topic != kGroupMetadataTopic) continue;
+    int32_t& count = transactions_.at(id).additions[each];
+    count = is_open && record->partitions.contains(each) ? std::min(count + 1, INT32_MAX - 1) : 1;
+  }
   if (is_open && std::includes(record->partitions.begin(), record->partitions.end(), partitions.begin(), partitions.end()))
     return answer(request, ErrorCode::NONE);
   TransactionRecord next = *record;
@@ -131,15 +137,20 @@ TransactionEffects TransactionCore::on_add_partitions(TransactionRequestId reque
   return effects;
 }
 
-std::vector<ErrorCode> TransactionCore::verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions) const {
-  const auto all = [&](ErrorCode error) { return std::vector<ErrorCode>(partitions.size(), error); };
+std::vector<ErrorCode> TransactionCore::verify(const Verification& asked) const {
+  const auto& [id, producer, partitions, additions_min] = asked;
+  const auto all = [&](ErrorCode error) { return std::vector<ErrorCode>(asked.partitions.size(), error); };
   const TransactionRecord* record = find(id);
   if (record == nullptr || record->producer.id != producer.id) return all(ErrorCode::INVALID_PRODUCER_ID_MAPPING);
   if (record->producer.epoch != producer.epoch) return all(ErrorCode::PRODUCER_FENCED);
   if (is_decided(record->status)) return all(ErrorCode::CONCURRENT_TRANSACTIONS);
   std::vector<ErrorCode> errors;
-  for (const TopicPartition& each : partitions)
-    errors.push_back(record->partitions.count(each) != 0 ? ErrorCode::NONE : ErrorCode::TRANSACTION_ABORTABLE);
+  const auto& additions = transactions_.at(id).additions;
+  for (const TopicPartition& each : partitions) {
+    const auto added = additions.find(each);
+    if (!record->partitions.contains(each)) errors.push_back(ErrorCode::TRANSACTION_ABORTABLE);
+    else errors.push_back((added == additions.end() ? 0 : added->second) < additions_min ? ErrorCode::ILLEGAL_GENERATION : ErrorCode::NONE);
+  }
   return errors;
 }
 
@@ -181,6 +192,7 @@ void TransactionCore::decide(TransactionEffects& effects, const std::string& id,
 void TransactionCore::send_markers(TransactionEffects& effects, const std::string& id, TransactionTime now) {
   Transaction& transaction = transactions_.at(id);
   const TransactionRecord& record = transaction.record;
+  transaction.additions.clear();
   if (record.partitions.empty()) return complete(effects, id, now);
   transaction.order = guard_on("H48 b") ? next_number_++ : 1;
   transaction.markers_left = record.partitions;

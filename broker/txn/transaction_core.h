@@ -42,10 +42,12 @@ class TransactionCore {
   TransactionEffects on_add_partitions(TransactionRequestId request, const std::string& id, TransactionalProducer producer,
                                        const std::set<TopicPartition>& partitions, TransactionTime now);
   TransactionEffects on_end(TransactionRequestId request, const EndTransaction& end, TransactionTime now);
-  // May the producer write to these partitions (KIP-890)? As asked.
-  std::vector<ErrorCode> verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions) const;
+  // Returns an error for each partition.
+  std::vector<ErrorCode> verify(const Verification& asked) const;
   // TRANSACTIONAL_ID_NOT_FOUND is nullptr.
   const TransactionRecord* find(const std::string& id) const;
+  // Returns true if a request for this id would get CONCURRENT_TRANSACTIONS.
+  bool is_busy(const std::string& id) const;
   std::vector<TransactionOverview> list() const;
   size_t size() const { return transactions_.size(); }
 
@@ -81,6 +83,7 @@ class TransactionCore {
     std::optional<ProducerEpoch> next_last_epoch;  // the same once the write under way is applied
     uint64_t order = 0;                        // of the markers that are being written
     std::set<TopicPartition> markers_left;
+    std::map<TopicPartition, int32_t> additions;  // the open transaction's AddOffsetsToTxn requests at this coordinator
   };
   using Transactions = std::map<std::string, Transaction>;
   struct Pending {
@@ -91,7 +94,6 @@ class TransactionCore {
     TransactionAnswer answer;  // if it is committed
   };
 
-  bool is_busy(const std::string& id) const;
   uint64_t write(TransactionEffects& effects, const std::string& id, TransactionRecord record, Pending pending);
   void init_new(TransactionEffects& effects, TransactionRequestId request, const InitTransactions& init, TransactionTime now);
   void decide(TransactionEffects& effects, const std::string& id, bool commit, ProducerEpoch epoch, Pending pending, TransactionTime now);

@@ -81,7 +81,7 @@ class World {
         return perform(core_.on_end(ask(), {chosen, producer(chosen), choices_.flip()}, now()));
       }
       case 6: {
-        const auto errors = core_.verify(chosen, producer(chosen), {partition(), partition()});
+        const auto errors = core_.verify({chosen, producer(chosen), {partition(), partition()}});
         QUOKKA_CHECK_EQ(errors.size(), size_t{2});
         return;
       }

@@ -36,6 +36,25 @@ TEST(TransactionCore, H47AnEndOfAHigherEpochIsFencedToo) {
   EXPECT_EQ(on.core.find("t")->status, TransactionStatus::ONGOING);
 }
 
+TEST(TransactionCore, A10EachTransactionCountsItsOwnAddOffsetsRequests) {
+  Open on;
+  const TopicPartition offsets = tp("__consumer_offsets-3");
+  const auto expect_additions = [&](int32_t count) {
+    EXPECT_EQ(on.core.verify({"t", kFirst, {offsets}, count})[0], ErrorCode::NONE);
+    EXPECT_EQ(on.core.verify({"t", kFirst, {offsets}, count + 1})[0], ErrorCode::ILLEGAL_GENERATION);
+  };
+  for (const TopicPartition& each : {offsets, tp("__consumer_offsets-4"), offsets}) on.add("t", kFirst, {each});
+  expect_additions(2);
+  on.end("t", kFirst, false);
+  EXPECT_EQ(on.error_of(on.add("t", kFirst, {offsets})), ErrorCode::CONCURRENT_TRANSACTIONS);
+  while (on.write_marker()) {
+  }
+  on.add("t", kFirst, {offsets});
+  expect_additions(1);
+  on.move(true);
+  expect_additions(0);
+}
+
 TEST(TransactionCore, H48ThereIsOneCompletion) {
   Open on;
   on.end("t", kFirst, true);
@@ -186,14 +205,14 @@ TEST(TransactionCore, AFenceLeavesNobodyAWayBack) {
 TEST(TransactionCore, VerificationKnowsWhatTakesPart) {
   Open on;
   const std::vector<TopicPartition> asked{tp("a-1"), tp("b-0")};
-  EXPECT_EQ(on.core.verify("t", kFirst, asked), (std::vector<ErrorCode>{ErrorCode::NONE, ErrorCode::TRANSACTION_ABORTABLE}));
-  EXPECT_EQ(on.core.verify("t", epoch(1), asked)[0], ErrorCode::PRODUCER_FENCED);
-  EXPECT_EQ(on.core.verify("u", kFirst, asked)[0], ErrorCode::INVALID_PRODUCER_ID_MAPPING);
+  EXPECT_EQ(on.core.verify({"t", kFirst, asked}), (std::vector<ErrorCode>{ErrorCode::NONE, ErrorCode::TRANSACTION_ABORTABLE}));
+  EXPECT_EQ(on.core.verify({"t", epoch(1), asked})[0], ErrorCode::PRODUCER_FENCED);
+  EXPECT_EQ(on.core.verify({"u", kFirst, asked})[0], ErrorCode::INVALID_PRODUCER_ID_MAPPING);
   on.end("t", kFirst, true);
-  EXPECT_EQ(on.core.verify("t", kFirst, asked)[0], ErrorCode::CONCURRENT_TRANSACTIONS);
+  EXPECT_EQ(on.core.verify({"t", kFirst, asked})[0], ErrorCode::CONCURRENT_TRANSACTIONS);
   while (on.write_marker()) {
   }
-  EXPECT_EQ(on.core.verify("t", kFirst, asked)[0], ErrorCode::TRANSACTION_ABORTABLE);  // H50: the next has not begun
+  EXPECT_EQ(on.core.verify({"t", kFirst, asked})[0], ErrorCode::TRANSACTION_ABORTABLE);  // H50: the next has not begun
 }
 
 TEST(TransactionCore, IdsThatAreNotUsedExpireInBatches) {

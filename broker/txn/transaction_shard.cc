@@ -68,10 +68,9 @@ void TransactionShard::end(const EndTransaction& end, Done done) {
   perform(core_.on_end(keep(std::move(done)), end, now()), false);
 }
 
-void TransactionShard::verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
-                              Function<void(std::vector<ErrorCode>)> done) {
-  if (journal_.may_be_outdated()) return done(std::vector<ErrorCode>(partitions.size(), ErrorCode::NOT_COORDINATOR));
-  std::vector<ErrorCode> errors = core_.verify(id, producer, partitions);
+void TransactionShard::verify(const Verification& asked, Function<void(std::vector<ErrorCode>)> done) {
+  if (journal_.may_be_outdated()) return done(std::vector<ErrorCode>(asked.partitions.size(), ErrorCode::NOT_COORDINATOR));
+  std::vector<ErrorCode> errors = core_.verify(asked);
   journal_.when_committed([errors = std::move(errors), done = std::move(done)](ErrorCode error) mutable {
     if (error != ErrorCode::NONE) errors.assign(errors.size(), wait_error(error));
     done(std::move(errors));

@@ -32,8 +32,7 @@ class TransactionShard final : public JournalState {
   void init(InitTransactions init, Done done);
   void add_partitions(const std::string& id, TransactionalProducer producer, const std::set<TopicPartition>& partitions, Sender sender, Done done);
   void end(const EndTransaction& end, Done done);
-  void verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
-              Function<void(std::vector<ErrorCode>)> done);
+  void verify(const Verification& asked, Function<void(std::vector<ErrorCode>)> done);
   void describe(const std::string& id, Function<void(Result<TransactionRecord>)> done);
   std::vector<TransactionOverview> list() const { return core_.list(); }
 

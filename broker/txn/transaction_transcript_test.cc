@@ -48,7 +48,7 @@ class Transcript final : public testing::HarnessPlayer<TransactionHarness> {
     else if (verb == "retry") harness_.perform(harness_.core.on_retry(harness_.now));
     else if (verb == "move") harness_.move(words.at(0) == "whole");
     else if (verb == "verify") {
-      for (const ErrorCode error : harness_.core.verify(words.at(0), producer(words.at(1)), {tp(words.at(2))})) harness_.lines.push_back(std::string(name(error)));
+      for (const ErrorCode error : harness_.core.verify({words.at(0), producer(words.at(1)), {tp(words.at(2))}})) harness_.lines.push_back(std::string(name(error)));
     } else ADD_FAILURE() << "no such command: " << verb;
   }
 };

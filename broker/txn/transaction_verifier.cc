@@ -29,40 +29,39 @@ ErrorCode to_client(ErrorCode error) {
 
 }  // namespace
 
-void TransactionVerifier::verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
-                                 Function<void(std::vector<ErrorCode>)> done) {
+void TransactionVerifier::verify(const Verification& asked, Function<void(std::vector<ErrorCode>)> done) {
   auto answer = [done = std::move(done)](std::vector<ErrorCode> errors) mutable {
     for (ErrorCode& error : errors) error = to_client(error);
     done(std::move(errors));
   };
   const ClusterViewPtr view = ports_.view.get();
-  const std::optional<PartitionIndex> index = ports_.coordinator.partition_of(id);
+  const std::optional<PartitionIndex> index = ports_.coordinator.partition_of(asked.id);
   const PartitionView* state = index ? view->partition(kTransactionStateTopic, *index) : nullptr;
   if (state == nullptr || state->leader.value < 0)
-    return answer(std::vector<ErrorCode>(partitions.size(), ErrorCode::COORDINATOR_NOT_AVAILABLE));
-  if (state->leader == settings_.self) return ports_.coordinator.verify(id, producer, partitions, std::move(answer));
-  ports_.loop.post([this, index, id, producer, partitions, answer = std::move(answer)]() mutable {
-    ask(*index, id, producer, partitions, std::move(answer));
+    return answer(std::vector<ErrorCode>(asked.partitions.size(), ErrorCode::COORDINATOR_NOT_AVAILABLE));
+  if (state->leader == settings_.self) return ports_.coordinator.verify(asked, std::move(answer));
+  ports_.loop.post([this, index, asked, answer = std::move(answer)]() mutable {
+    ask(*index, asked, std::move(answer));
   });
 }
 
-void TransactionVerifier::ask(PartitionIndex state, const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
-                              Function<void(std::vector<ErrorCode>)> done) {
+void TransactionVerifier::ask(PartitionIndex state, const Verification& asked, Function<void(std::vector<ErrorCode>)> done) {
   std::map<std::string_view, std::vector<PartitionIndex>> by_topic;
-  for (const TopicPartition& each : partitions) by_topic[each.topic].push_back(each.partition);
+  for (const TopicPartition& each : asked.partitions) by_topic[each.topic].push_back(each.partition);
   std::vector<Topic> topics;
   for (const auto& [name, indexes] : by_topic) topics.push_back({name, indexes});
   Transaction transaction;
-  transaction.transactional_id = id;
-  transaction.producer_id = producer.id;
-  transaction.producer_epoch = producer.epoch;
+  transaction.transactional_id = asked.id;
+  transaction.producer_id = asked.producer.id;
+  transaction.producer_epoch = asked.producer.epoch;
+  transaction.additions_min = asked.additions_min;
   transaction.verify_only = true;
   transaction.topics = topics;
   const std::vector<Transaction> transactions{transaction};
   AddPartitionsToTxnRequest request;
   request.transactions = transactions;
   const Recipient coordinator = Recipient::coordinator_of({std::string(kTransactionStateTopic), state});
-  client_.send<AddPartitionsToTxnResponse>(coordinator, request, {kVersion}, [partitions, done = std::move(done)](auto answer) mutable {
+  client_.send<AddPartitionsToTxnResponse>(coordinator, request, {kVersion}, [partitions = asked.partitions, done = std::move(done)](auto answer) mutable {
     ErrorCode all = ErrorCode::NETWORK_EXCEPTION;
     std::map<TopicPartition, ErrorCode> told;
     if (answer) {

@@ -34,12 +34,10 @@ class TransactionVerifier {
   void enable(bool enabled) { enabled_ = enabled; }
   // Any thread; `done` is called once, on any thread, with an error for each partition. What may be tried again, however the coordinator was missed, is
   // NOT_ENOUGH_REPLICAS, at which every client tries again; a zombie's is INVALID_PRODUCER_EPOCH; a partition that takes no part TRANSACTION_ABORTABLE.
-  void verify(const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
-              Function<void(std::vector<ErrorCode>)> done);
+  void verify(const Verification& asked, Function<void(std::vector<ErrorCode>)> done);
 
  private:
-  void ask(PartitionIndex state, const std::string& id, TransactionalProducer producer, const std::vector<TopicPartition>& partitions,
-           Function<void(std::vector<ErrorCode>)> done);
+  void ask(PartitionIndex state, const Verification& asked, Function<void(std::vector<ErrorCode>)> done);
 
   const Settings settings_;
   const Ports ports_;

@@ -151,16 +151,17 @@ def test_late_request(scenario: Scenario, api: str, outcomes: list[str], closes:
 
 def test_stalled_offsets(scenario: Scenario) -> None:
     """The offsets of an aborted transaction arrive in the next one, on the same connection."""
-    stall = scenario.setup.proxy.stalls[scenario.name] = Stall(HELD_APIS["TxnOffsetCommit"])
     scenario.start()
-    scenario.run("begin send", 1)
+    scenario.run("begin send offsets", 1)
+    stall = scenario.setup.proxy.stalls[scenario.name] = Stall(HELD_APIS["TxnOffsetCommit"])
     scenario.expect_error("offsets", 1, "timed out")
     scenario.end("abort", 1)
     stall.has_ended = True
     scenario.run("begin send", 2)
     scenario.expect_error("offsets", 2, "generation")
     scenario.end("abort", 2)
-    scenario.transact("commit", 3)
+    scenario.run("begin send offsets offsets", 3)
+    scenario.end("commit", 3)
 
 
 def test_reused_sequence(scenario: Scenario) -> None:
@@ -196,7 +197,8 @@ def test_outcomes(scenario: Scenario) -> None:
     scenario.run("begin send abort", 6)
     scenario.run("begin send commit", 7)
     scenario.committed.append(7)
-    scenario.transact("commit", 8)
+    scenario.run("begin send offsets offsets", 8)
+    scenario.end("commit", 8)
 
 
 def test_fencing(scenario: Scenario) -> None:

@@ -7,8 +7,7 @@ console.info = console.log = console.error; // Standard output is reserved for r
 
 async function run(key, command, number) {
   const name = key.split("/")[0];
-  // The guarantee needs this timeout or a longer one.
-  const config = { clientId: name, brokers: [process.argv[3]], requestTimeout: 10000 };
+  const config = { clientId: name, brokers: [process.argv[3]], requestTimeout: Number(process.argv[4]) };
   switch (command) {
     case "init": // KafkaJS gets its producer id with the first transaction.
       producers[key] = new Kafka(config)
