@@ -11,6 +11,7 @@ namespace quokka {
 namespace {
 
 constexpr Duration kRetryPause = Duration::millis(100);
+constexpr Duration kAdditionHoldMax = Duration::millis(100);
 
 // Of an answer that waited for the high watermark.
 ErrorCode wait_error(ErrorCode error) {
@@ -60,7 +61,24 @@ bool TransactionShard::admit(const std::string& id, TransactionalProducer produc
 void TransactionShard::add_partitions(const std::string& id, TransactionalProducer producer, const std::set<TopicPartition>& partitions, Sender sender,
                                       Done done) {
   if (!admit(id, producer, sender)) return done({kLateRequest, {}});
-  perform(core_.on_add_partitions(keep(std::move(done)), id, producer, partitions, now()), false);
+  const TransactionRequestId request = keep(std::move(done));
+  if (!core_.is_busy(id) || held_.contains(id)) return perform(core_.on_add_partitions(request, id, producer, partitions, now()), false);
+  // The markers of the previous transaction take milliseconds, but a client backs off for up to half a second after CONCURRENT_TRANSACTIONS.
+  held_.emplace(id, HeldAddition{request, producer, partitions, sender});
+  scope_.call_after(kAdditionHoldMax, [this, id, request] {
+    if (const auto found = held_.find(id); found != held_.end() && found->second.request == request) release_held(id);
+  });
+}
+
+// The producer may have given the request up meanwhile, so it passes the fence again.
+void TransactionShard::release_held(const std::string& id) {
+  const auto node = held_.extract(id);
+  if (node.empty()) return;
+  const auto& [request, producer, partitions, sender] = node.mapped();
+  ErrorCode error = readiness();
+  if (error == ErrorCode::NONE && !admit(id, producer, sender)) error = kLateRequest;
+  if (error != ErrorCode::NONE) return waiting_.extract(request).mapped()({error, {}});
+  perform(core_.on_add_partitions(request, id, producer, partitions, now()), false);
 }
 
 void TransactionShard::end(const EndTransaction& end, Done done) {
@@ -133,7 +151,10 @@ void TransactionShard::append(const TransactionWrite& write) {
   std::vector<JournalEntry> entries;
   entries.reserve(write.records.size());
   for (const StoredTransaction& stored : write.records) entries.push_back(encode_transaction_record(stored));
-  journal_.append(entries, {}, [this, number = write.number](ErrorCode error) { on_outcome(number, error); });
+  journal_.append(entries, {}, [this, number = write.number, id = write.records.front().id](ErrorCode error) {
+    on_outcome(number, error);
+    if (!core_.is_busy(id)) release_held(id);
+  });
 }
 
 void TransactionShard::on_outcome(uint64_t number, ErrorCode error) {

@@ -46,9 +46,18 @@ class TransactionShard final : public JournalState {
   void on_unloaded() override;
 
  private:
+  // An AddPartitionsToTxn or AddOffsetsToTxn request that waits until its transactional id is no longer busy.
+  struct HeldAddition {
+    TransactionRequestId request = 0;
+    TransactionalProducer producer;
+    std::set<TopicPartition> partitions;
+    Sender sender;
+  };
+
   TransactionTime now() const { return {loop_.now(), loop_.wall_now()}; }
   bool admit(const std::string& id, TransactionalProducer producer, Sender sender);
   TransactionRequestId keep(Done done);
+  void release_held(const std::string& id);
   // `settled`: the answers are about what is known to be committed.
   void perform(TransactionEffects effects, bool settled);
   void append(const TransactionWrite& write);
@@ -66,6 +75,7 @@ class TransactionShard final : public JournalState {
   std::optional<Scope> coordinating_;  // for as long as this load lasts
   TransactionRequestId next_request_ = 1;
   std::map<TransactionRequestId, Done> waiting_;
+  std::map<std::string, HeldAddition> held_;  // by transactional id
   Scope scope_{loop_};
   Scope::Timer retry_{scope_};
 };
