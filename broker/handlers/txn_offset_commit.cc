@@ -43,6 +43,7 @@ struct Asked {
   CallPtr call;
   OffsetCommit commit;
   Answers answers;
+  bool has_unknown_partition = false;
 
   void answer(const std::vector<ErrorCode>& errors) {
     for (size_t i = 0; i < commit.partitions.size(); ++i)
@@ -84,6 +85,8 @@ void verify_and_commit(const Parts& parts, const std::shared_ptr<Asked>& asked, 
     ErrorCode error = errors.front();
     if (error == ErrorCode::NONE) return commit(parts, asked);
     if (error == ErrorCode::TRANSACTION_ABORTABLE && asked->call->version() < 4) error = ErrorCode::INVALID_TXN_STATE;
+    // Clients retry such a request without another AddOffsetsToTxn. The surplus must not hide the cause.
+    if (error == ErrorCode::ILLEGAL_GENERATION && asked->has_unknown_partition) error = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     asked->refuse(error == ErrorCode::NOT_ENOUGH_REPLICAS ? ErrorCode::COORDINATOR_NOT_AVAILABLE : error);
   });
 }
@@ -120,6 +123,7 @@ void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable&
       }
       if (view->partition(topic.name, wanted.partition_index) == nullptr) {
         asked->answers.add(topic.name, {wanted.partition_index, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION});
+        asked->has_unknown_partition = true;
         continue;
       }
       const TopicPartition partition{std::string(topic.name), wanted.partition_index};
