@@ -296,7 +296,7 @@ TEST_F(ConfigHandlersTest, A10AChangeOnAnIdleConnectionIsDroppedIfThatConnection
     taken->peer().software_name = "apache-kafka-java";
     dispatch.on_call(std::move(taken));
     ASSERT_FALSE(call.outcome().is_done());
-    if (ends) call.outcome().departs(Departure::half_closed);
+    call.outcome().has_peer_closed = ends;
     cluster_.loop.advance(Duration::seconds(1));
     EXPECT_EQ(call.outcome().closed.has_value(), ends);
     EXPECT_EQ(call.outcome().body.has_value(), !ends);

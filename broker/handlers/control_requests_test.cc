@@ -1,10 +1,13 @@
 // What a broker makes of the controller's requests: which it refuses, and what it remembers of those that fail.
 #include <gtest/gtest.h>
 
+#include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
 #include "coord/view/digest.h"
 #include "coord/znodes/paths.h"
+#include "protocol/messages/delete_records.h"
 #include "protocol/messages/leader_and_isr.h"
+#include "protocol/messages/offset_commit.h"
 #include "protocol/messages/stop_replica.h"
 #include "protocol/messages/update_metadata.h"
 #include "protocol/records/batch_builder.h"
@@ -144,6 +147,38 @@ TEST_F(ControlRequestsTest, ALeaderCommitsOnlyWhenTheControllersStampIsStored) {
   EXPECT_EQ(partition->state().high_watermark, Offset(0));
   broker_->restore_guard.writes.at(0)();
   EXPECT_GT(partition->state().high_watermark, Offset(0));
+}
+
+TEST_F(ControlRequestsTest, A10ARequestOnAConnectionThatWasIdleWhileARoleMovedMayBeLate) {
+  Dispatch dispatch(*broker_->services);
+  const auto is_dropped = [&](const auto& request, int32_t controller_epoch, int32_t leader_epoch) {
+    const MonoTime connected_at = cluster_.loop.now();
+    cluster_.loop.advance(Duration::seconds(2));
+    std::vector<UpdateMetadataRequest::UpdateMetadataPartitionState> partitions(1);
+    partitions[0].partition_index = PartitionIndex(0);
+    partitions[0].leader_epoch = LeaderEpoch(leader_epoch);
+    const std::vector<UpdateMetadataRequest::UpdateMetadataTopicState> topics{{"t", {}, partitions}};
+    UpdateMetadataRequest metadata;
+    metadata.controller_epoch = ControllerEpoch(controller_epoch);
+    metadata.broker_epoch = BrokerEpoch(50);
+    metadata.topic_states = topics;
+    EXPECT_EQ((*broker_->ask<UpdateMetadataResponse>(handle_update_metadata, metadata, 8))->error_code, ErrorCode::NONE);
+    CallUnderTest call(cluster_.loop, request, 2);
+    CallPtr taken = call.take();
+    taken->peer().connected_at = connected_at;
+    taken->peer().software_name = "apache-kafka-java";
+    dispatch.on_call(std::move(taken));
+    call.outcome().has_peer_closed = true;
+    cluster_.loop.advance(Duration::seconds(1));
+    return call.outcome().closed.has_value();
+  };
+  EXPECT_TRUE(is_dropped(DeleteRecordsRequest(), 5, 0));
+  EXPECT_FALSE(is_dropped(DeleteRecordsRequest(), 5, 0));
+  EXPECT_TRUE(is_dropped(DeleteRecordsRequest(), 5, 1));
+  OffsetCommitRequest commit;
+  EXPECT_TRUE(is_dropped(commit, 5, 2));
+  commit.member_id = "member";
+  EXPECT_FALSE(is_dropped(commit, 5, 3)) << "a member's commits do not wait";
 }
 
 TEST_F(ControlRequestsTest, OnlyAControllerThatAsksLearnsTheNewestEpoch) {

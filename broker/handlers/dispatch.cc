@@ -47,13 +47,20 @@ bool waits_for_coordinator(ApiKey key) {
 }
 
 bool deletes_data(ApiKey api) {
-  return api == ApiKey::DELETE_TOPICS || api == ApiKey::DELETE_RECORDS || api == ApiKey::DELETE_GROUPS || api == ApiKey::OFFSET_DELETE;
+  return api == ApiKey::DELETE_TOPICS || api == ApiKey::DELETE_RECORDS || api == ApiKey::DELETE_GROUPS || api == ApiKey::OFFSET_DELETE ||
+         api == ApiKey::DELETE_SHARE_GROUP_OFFSETS;
 }
 
 // Returns the last sign that another broker may have executed the retry of such a request.
 MonoTime subject_changed_at(ApiKey api, const Services& services) {
   if (deletes_data(api)) return services.get<ControlRequests>().role_moved_at();
   switch (api) {
+    case ApiKey::CREATE_TOPICS:
+    case ApiKey::CREATE_PARTITIONS:
+    case ApiKey::ALTER_PARTITION_REASSIGNMENTS:
+    case ApiKey::ELECT_LEADERS:
+    case ApiKey::OFFSET_COMMIT:
+    case ApiKey::ALTER_SHARE_GROUP_OFFSETS: return services.get<ControlRequests>().role_moved_at();
     case ApiKey::CREATE_ACLS:
     case ApiKey::DELETE_ACLS: return services.get<RuleStore>().changed_at();
     case ApiKey::ALTER_CONFIGS:
@@ -82,12 +89,11 @@ void Dispatch::on_call(CallPtr call) {
 // it has given the request up, the end of its connection follows within a round trip.
 void Dispatch::handle_unless_closed(const HandledApi& api, CallPtr call) {
   constexpr Duration kRoundTripMax = Duration::millis(300);
-  const auto has_closed = std::make_shared<bool>(false);
-  call->on_departure([has_closed](Departure) { *has_closed = true; });
   Loop& loop = call->loop();
-  const MonoTime deadline = call->peer().pause_ended + kRoundTripMax;
-  loop.call_at(deadline, [this, &api, has_closed, call = std::move(call)]() mutable {
-    if (*has_closed) return call->close(kRequestMayBeLate);
+  Peer& peer = call->peer();
+  if (peer.awaits_close_until < peer.pause_ended) peer.awaits_close_until = loop.now() + kRoundTripMax;
+  loop.call_at(peer.awaits_close_until, [this, &api, call = std::move(call)]() mutable {
+    if (call->has_peer_closed()) return call->close(kRequestMayBeLate);
     handle(api, std::move(call));
   });
 }

@@ -14,8 +14,9 @@ class Log;
 Offset local_log_start(const Log& log);
 // Describes the records below local_log_start(), without the producers that have later batches.
 RemotePrefix remote_prefix_of(const Log& log);
-// Adds those producers, which may still retry their remote batches. It reads a file, so call it on
-// a pool, without the partition lock. After OFFSET_NOT_AVAILABLE, start again with a new prefix.
+// Adds the producers that have later batches, because they may still retry their remote batches. It
+// reads a file, so call it on a pool, without the partition lock. After OFFSET_NOT_AVAILABLE, start
+// again with a new prefix.
 Status add_active_producers(RemotePrefix& prefix, const Segment& first_local);
 
 // Removes and adds segments at the start of the local log, while the log start offset stays. It

@@ -435,7 +435,7 @@ void Connection::hand_over(std::shared_ptr<Exchange> exchange) {
   }
   // This check is only an addition to LateRequests and the fences, because the end of a connection can arrive after its request.
   const bool is_repeated = is_transactional(exchange->head, exchange->body()) || is_repeated_admin_request(static_cast<ApiKey>(exchange->head.api_key), *peer_);
-  if (guard_on("A10 peer") && is_repeated && (peer_closed_at_ || transport_->peer_has_closed()))
+  if (guard_on("A10 peer") && is_repeated && has_peer_closed())
     return finish(std::move(exchange), {Outcome::Kind::close, {}, "the peer left before its request was begun"});
   CallPtr call = std::make_unique<ConnectionCall>(exchange);
   if (authentication_) authentication_->take(call, lane_.server.pool);

@@ -89,6 +89,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void on_hold(const Exchange& exchange);
   void on_allow(const Exchange& exchange);
   void on_parked(const std::shared_ptr<Exchange>& exchange);
+  bool has_peer_closed() const { return state_.is_closed() || peer_closed_at_ || transport_->peer_has_closed(); }
 
   const std::string& listener() const { return peer_->listener; }
   // True once no further request is read.

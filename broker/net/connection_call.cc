@@ -34,6 +34,11 @@ void ConnectionCall::on_departure(Function<void(Departure)> told) {
     Exchange::tell(exchange_, Departure::closed);
 }
 
+bool ConnectionCall::has_peer_closed() const {
+  const auto connection = exchange_->connection.lock();
+  return !connection || connection->has_peer_closed();
+}
+
 void ConnectionCall::allow_next() {
   exchange_->loop->post([exchange = exchange_] {
     if (auto connection = exchange->connection.lock()) connection->on_allow(*exchange);

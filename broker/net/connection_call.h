@@ -39,6 +39,7 @@ class ConnectionCall final : public Call {
   void hold_next() override;
   void allow_next() override;
   void on_departure(Function<void(Departure)> told) override;
+  bool has_peer_closed() const override;
   bool reserve_memory(size_t bytes) override { return exchange_->lease.set_beyond_frame(static_cast<int64_t>(bytes)); }
   void throttle(Duration time) override { exchange_->throttle = std::max(exchange_->throttle, time); }
   Duration throttled() const override { return exchange_->throttle; }

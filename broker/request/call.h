@@ -32,6 +32,7 @@ struct Peer {
   MonoTime connected_at{};  // when this broker accepted the connection
   // LateRequests keeps the arrival of the last request, and the latest pause between two requests.
   MonoTime last_request_at{}, pause_began{}, pause_ended{};
+  MonoTime awaits_close_until{};  // The possibly late requests after that pause share this deadline.
 };
 
 // The body of a response (no header), with the files that fill its holes, one slice a hole in order.
@@ -98,6 +99,8 @@ class Call {
   // Who parks a call learns that nobody waits for it any more: `told` runs for each departure that comes before the answer, never inline. The
   // connection's own loop only, once a call.
   virtual void on_departure(Function<void(Departure)> /*told*/) {}
+  // Returns true if the end of the connection has arrived, even if it has not been read yet. The connection's own loop only.
+  virtual bool has_peer_closed() const { return false; }
   // What the request holds in memory beyond its frame is `bytes` now, and counts with it against queued.max.request.bytes. False: there is no room
   // for so much, and nothing has changed. The connection's own loop only.
   virtual bool reserve_memory(size_t /*bytes*/) { return true; }

@@ -144,7 +144,7 @@ bool LateRequests::may_precede_change(Call& call, MonoTime changed_at) {
   }
   return changed_at - peer.pause_began > kCopyAgeMin && now - peer.pause_ended < kCopyAgeMin &&
          (changed_at <= peer.pause_ended || now == peer.pause_ended) &&
-         repeats_admin_requests(peer);
+         repeats_admin_requests(peer) && !late_requests::key_of_member(call);
 }
 
 bool LateRequests::admit(Call& call) {

@@ -16,7 +16,7 @@ class LateRequests {
   // Returns false if the connection must be closed, which makes a live sender retry.
   bool admit(Call& call);
   // Returns true if another broker may have executed the request's retry at `changed_at`, while the
-  // connection was idle. Call it for every request.
+  // connection was idle. The requests of group members are exempt. Call it for every request.
   static bool may_precede_change(Call& call, MonoTime changed_at);
 
  private:

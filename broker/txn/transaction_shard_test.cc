@@ -39,9 +39,8 @@ class TransactionShardTest : public ::testing::Test, JournalLogs {
   }
   void replicate() {
     do {
-      log_->commit(log_->end());
-      pool_.run_all();
-      loop_.run_ready();
+      log_->commit_all();
+      testing::run_all(pool_, loop_);
     } while (log_->high_watermark < log_->end());
   }
 

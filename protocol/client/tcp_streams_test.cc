@@ -54,6 +54,7 @@ class Listener {
     EXPECT_EQ(::listen(socket_, 16), 0);
   }
   ~Listener() { ::close(socket_); }
+  int accept() const { return ::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC); }
 
  private:
   const int socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -80,6 +81,22 @@ TEST_F(TcpStreamsTest, EveryAddressOfANameIsTried) {
   TcpStreams streams(loop.io_context(), loop, lookups);
   const Connected stream = connect(streams, "broker", silent.port(), Duration::seconds(3));
   EXPECT_TRUE(stream.ok()) << stream.error().message;
+}
+
+TEST_F(TcpStreamsTest, A10OnlyAnAbandonedConnectionIsReset) {
+  SilentListener any("127.0.0.2");
+  Listener listener("127.0.0.3", any.port());
+  TcpStreams streams(loop.io_context(), loop, NameLookups::shared());
+  for (const bool is_abandoned : {false, true}) {
+    Connected stream = connect(streams, "127.0.0.3", any.port(), Duration::seconds(10));
+    ASSERT_TRUE(stream.ok()) << stream.error().message;
+    const int peer = listener.accept();
+    if (is_abandoned) (*stream)->abandon();
+    stream->reset();
+    char byte = 0;
+    EXPECT_EQ(::read(peer, &byte, 1) < 0 ? errno : 0, is_abandoned ? ECONNRESET : 0);
+    ::close(peer);
+  }
 }
 
 TEST_F(TcpStreamsTest, TheReceiveBufferIsThatOfTheSettings) {

@@ -41,6 +41,7 @@ struct CallOutcome {
   Duration throttled;                 // for how long the connection would be muted
   size_t memory = 0, memory_max = SIZE_MAX;  // beyond the frame
   bool holds_next = false;
+  bool has_peer_closed = false;
   std::shared_ptr<ConnectionForTest> connection = std::make_shared<ConnectionForTest>();
   bool is_done() const { return body || answered_nothing || closed; }
 };
@@ -74,6 +75,7 @@ class CallForTest final : public Call {
   std::shared_ptr<AppendQueue>& append_queue() override { return outcome_->connection->append_queue; }
   std::shared_ptr<FetchMemory>& fetch_memory() override { return outcome_->connection->fetch_memory; }
   std::weak_ptr<const void> connection() override { return outcome_->connection; }
+  bool has_peer_closed() const override { return outcome_->has_peer_closed; }
   void hold_next() override { outcome_->holds_next = true; }
   void throttle(Duration time) override { outcome_->throttled = std::max(outcome_->throttled, time); }
   Duration throttled() const override { return outcome_->throttled; }
