@@ -2,13 +2,14 @@
 
 #include <algorithm>
 
+#include "broker/producer/sequences.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
 namespace {
 
 // Returns true if AbortFence cannot check a batch that was sent to an earlier leadership.
-bool needs_new_connection(const ProducerEntry& stored, const Sender& sender) {
+bool needs_live_connection(const ProducerEntry& stored, const Sender& sender) {
   if (stored.open_transaction_start.value >= 0) return true;
   // The Produce requests of aiokafka also have may_be_kafkajs. That client gives up a batch only
   // while its partition has no leader.
@@ -18,6 +19,19 @@ bool needs_new_connection(const ProducerEntry& stored, const Sender& sender) {
 }
 
 }  // namespace
+
+// Offsets all have the same sequence number, and are not pipelined. After a leader change, an
+// earlier batch can follow a later one without being a retry.
+bool LeaderFence::Challenge::is_met_by(const Sender& sender, const ProducerBatch& batch) {
+  const int32_t sequence = batch.base_sequence;
+  if (sender.connected_at != connected_at || is_later_sequence(first_sequence, sequence))
+    *this = {sender.connected_at, sequence, sequence};
+  else if (is_later_sequence(sequence, last_sequence))
+    last_sequence = sequence;
+  else
+    return true;
+  return false;
+}
 
 void LeaderFence::on_leading(LeaderEpoch epoch, bool is_continued, MonoTime now) {
   if (!is_continued) {
@@ -76,8 +90,12 @@ ErrorCode LeaderFence::admit(const ProducerBatch& batch, AppendOrigin origin, co
   if (batch.producer_epoch == producer.records_epoch) {
     if (!producer.records.precedes(sender)) return kLateRequest;
   } else if (!start_.precedes(sender, now) &&
-             (is_offsets || needs_new_connection(*producers.find(batch.producer_id), sender))) {
-    return kLateRequest;
+             (is_offsets || needs_live_connection(*producers.find(batch.producer_id), sender))) {
+    if (sender.library != ClientLibrary::librdkafka) return kLateRequest;
+    // If all new leaders closed their connections at once, librdkafka would report that all brokers
+    // are down. Its re-bootstrap can then hang a transaction.
+    if (!producer.challenge.is_met_by(sender, batch))
+      return is_offsets ? ErrorCode::COORDINATOR_LOAD_IN_PROGRESS : ErrorCode::NOT_ENOUGH_REPLICAS;
   }
   if (has_aborted) {
     const ProducerEntry stored = *producers.find(batch.producer_id);
@@ -101,7 +119,7 @@ int32_t LeaderFence::additions_needed(const ProducerBatch& offsets, const Sender
   if (!producers.has_aborted(offsets.producer_id, offsets.producer_epoch)) return 0;
   const ProducerEntry stored = *producers.find(offsets.producer_id);
   // A commit at another leader does not show that KafkaJS's connection to this one has recovered.
-  // librdkafka must open a new connection in that case.
+  // librdkafka has met a challenge in that case.
   const bool is_counted = sender.may_be_kafkajs || (sender.library == ClientLibrary::librdkafka &&
                                                     stored.sequences->follows_abort);
   if (!is_counted || stored.open_transaction_start.value < 0) return 0;

@@ -39,11 +39,20 @@ class LeaderFence {
     int64_t transaction_number = -1;
     LastRequest request;
   };
+  // The requests that were rejected to test whether their connection is still in use.
+  struct Challenge {
+    MonoTime connected_at{};
+    int32_t first_sequence = -1, last_sequence = -1;
+
+    // Returns true if the request is a retry, and otherwise adds it to the challenge.
+    bool is_met_by(const Sender& sender, const ProducerBatch& batch);
+  };
   struct Producer {
     std::optional<Marker> marker;
     LastRequest records;
     ProducerEpoch records_epoch;
     int32_t offset_commits = 0;  // in the open transaction, or 0 if another leader has opened it
+    Challenge challenge;
     AbortFence after_abort;
   };
 

@@ -134,13 +134,32 @@ TEST_F(LeaderFenceTest, A10ABatchThatAiokafkaGaveUpWithoutALeaderIsRejected) {
 }
 
 TEST_F(LeaderFenceTest, A10ADiscardedBatchIsRejectedAfterACommitAtAnotherLeader) {
-  const Sender old = connect(), kafkajs{tick(), true, ClientLibrary::other, true};
+  const Sender old = connect(ClientLibrary::franz_go),
+               kafkajs{tick(), true, ClientLibrary::other, true};
   abort(connect());
   ASSERT_EQ(produce(connect(), 0), ErrorCode::NONE);
   commit();
   fence_.on_leading(LeaderEpoch(2), false, tick());
   EXPECT_EQ(produce(old, 1), kLateRequest);
   EXPECT_EQ(produce(kafkajs, 1), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, A10LibrdkafkaKeepsItsConnectionToANewLeaderIfItRetries) {
+  const Sender old = connect(), current = connect();
+  abort(connect());
+  ASSERT_EQ(produce(connect(), 0), ErrorCode::NONE);
+  commit();
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  for (const int32_t sequence : {2, 1})
+    EXPECT_EQ(produce(old, sequence), ErrorCode::NOT_ENOUGH_REPLICAS);
+  for (const int32_t sequence : {1, 2})
+    EXPECT_EQ(produce(current, sequence), ErrorCode::NOT_ENOUGH_REPLICAS);
+  for (const int32_t sequence : {1, 2, 3}) EXPECT_EQ(produce(current, sequence), ErrorCode::NONE);
+  EXPECT_EQ(produce(old, 4), kLateRequest);
+  fence_.on_leading(LeaderEpoch(4), false, tick());
+  for (const Sender& sender : {old, current})
+    EXPECT_EQ(commit_offsets(sender), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
 }
 
 TEST_F(LeaderFenceTest, A10KafkajsMayStartAgainOnTheSameConnection) {
