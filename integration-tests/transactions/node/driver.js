@@ -7,7 +7,8 @@ console.info = console.log = console.error; // Standard output is reserved for r
 
 async function run(key, command, number) {
   const name = key.split("/")[0];
-  const config = { clientId: name, brokers: [process.argv[3]], requestTimeout: Number(process.argv[4]) };
+  const requestTimeout = Number(process.argv[4]);
+  const config = { clientId: name, brokers: [process.argv[3]], requestTimeout };
   switch (command) {
     case "init": // KafkaJS gets its producer id with the first transaction.
       producers[key] = new Kafka(config)
