@@ -85,7 +85,7 @@ void verify_and_commit(const Parts& parts, const std::shared_ptr<Asked>& asked, 
     ErrorCode error = errors.front();
     if (error == ErrorCode::NONE) return commit(parts, asked);
     if (error == ErrorCode::TRANSACTION_ABORTABLE && asked->call->version() < 4) error = ErrorCode::INVALID_TXN_STATE;
-    // Clients retry such a request without another AddOffsetsToTxn. The surplus must not hide the cause.
+    // A retry after UNKNOWN_TOPIC_OR_PARTITION has no AddOffsetsToTxn of its own, so it fails the count. The application needs the original error.
     if (error == ErrorCode::ILLEGAL_GENERATION && asked->has_unknown_partition) error = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     asked->refuse(error == ErrorCode::NOT_ENOUGH_REPLICAS ? ErrorCode::COORDINATOR_NOT_AVAILABLE : error);
   });

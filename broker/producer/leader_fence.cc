@@ -119,7 +119,7 @@ int32_t LeaderFence::additions_needed(const ProducerBatch& offsets, const Sender
   if (!producers.has_aborted(offsets.producer_id, offsets.producer_epoch)) return 0;
   const ProducerEntry stored = *producers.find(offsets.producer_id);
   // A commit at another leader does not show that KafkaJS's connection to this one has recovered.
-  // librdkafka has met a challenge in that case.
+  // librdkafka's has, because a new leader makes that client retry.
   const bool is_counted = sender.may_be_kafkajs || (sender.library == ClientLibrary::librdkafka &&
                                                     stored.sequences->follows_abort);
   if (!is_counted || stored.open_transaction_start.value < 0) return 0;

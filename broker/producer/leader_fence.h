@@ -26,10 +26,9 @@ class LeaderFence {
   // Returns NONE, kLateRequest, or an error for the client.
   ErrorCode admit(const ProducerBatch& batch, AppendOrigin origin, const Sender& sender,
                   const ProducerStates& producers, MonoTime now);
-  // A client that keeps its connection after a timeout sends its current offsets behind the late
-  // ones. It announces each TxnOffsetCommit with an AddOffsetsToTxn, so late ones show as a
-  // surplus. Returns how many of those the coordinator must confirm before these offsets are
-  // appended.
+  // Returns how many AddOffsetsToTxn requests the transaction must have had for this
+  // TxnOffsetCommit to be current. Each current TxnOffsetCommit has its own, and a late one has
+  // none. The result is 0 if no check is needed, and INT32_MAX if an earlier leader had the count.
   int32_t additions_needed(const ProducerBatch& offsets, const Sender& sender,
                            const ProducerStates& producers) const;
 
@@ -44,7 +43,7 @@ class LeaderFence {
     MonoTime connected_at{};
     int32_t first_sequence = -1, last_sequence = -1;
 
-    // Returns true if the request is a retry, and otherwise adds it to the challenge.
+    // Returns true if `batch` repeats a rejected request. Otherwise it records it as rejected.
     bool is_met_by(const Sender& sender, const ProducerBatch& batch);
   };
   struct Producer {

@@ -70,7 +70,7 @@ void TransactionShard::add_partitions(const std::string& id, TransactionalProduc
   });
 }
 
-// The producer may have given the request up meanwhile, so it passes the fence again.
+// CoordinatorFence checks the request again, because the producer may have retried it on a new connection during the wait.
 void TransactionShard::release_held(const std::string& id) {
   const auto node = held_.extract(id);
   if (node.empty()) return;

@@ -11,7 +11,7 @@ namespace {
 
 using Errors = std::vector<ErrorCode>;
 
-// Each test begins while the decision of a transaction without partitions is being replicated.
+// Each test begins while the previous transaction's PrepareCommit record is not yet replicated.
 class TransactionShardTest : public ::testing::Test, JournalLogs {
  protected:
   void SetUp() override {
