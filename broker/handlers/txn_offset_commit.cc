@@ -45,9 +45,13 @@ struct Asked {
   Answers answers;
   bool has_unknown_partition = false;
 
+  // KafkaJS does not retry after COORDINATOR_LOAD_IN_PROGRESS.
+  ErrorCode for_client(ErrorCode error) const {
+    return error == kLateRequest && commit.transaction->sender.may_be_kafkajs ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : retriable_if_late(error);
+  }
   void answer(const std::vector<ErrorCode>& errors) {
     for (size_t i = 0; i < commit.partitions.size(); ++i)
-      answers.add(commit.partitions[i].partition.topic, {commit.partitions[i].partition.partition, retriable_if_late(errors[i])});
+      answers.add(commit.partitions[i].partition.topic, {commit.partitions[i].partition.partition, for_client(errors[i])});
     TxnOffsetCommitResponse response;
     response.topics = answers.array();
     reply_and_close_if(std::ranges::count(errors, kLateRequest) > 0, std::move(call), response);

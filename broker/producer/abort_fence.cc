@@ -60,10 +60,13 @@ bool AbortFence::conflicts_with_suspect(const Sender& sender, const ProducerBatc
 
 // Late offsets are appended only after an AddOffsetsToTxn, so the client's current ones follow.
 ErrorCode AbortFence::admit_offsets(const ProducerEntry& stored, const Sender& sender) {
+  // KafkaJS keeps its connection after a timeout, so only a new one is free of late offsets. A
+  // commit at another leader does not show that the connection to this one has recovered.
+  if (sender.may_be_kafkajs)
+    return sender.connected_at < aborted_at_ ? kLateRequest : ErrorCode::NONE;
   if (!stored.sequences->follows_abort) return ErrorCode::NONE;
   // ILLEGAL_GENERATION would be fatal for aiokafka.
-  if (sender.library == ClientLibrary::java ||
-      (sender.library == ClientLibrary::other && sender.retries))
+  if (sender.library == ClientLibrary::java || sender.library == ClientLibrary::other)
     return require_retry(sender);
   if (stored.open_transaction_start.value >= 0) {
     const bool conflicts = suspect_ && sender.connected_at != suspect_->connected_at;

@@ -23,7 +23,7 @@ class AbortFence {
   // Call this before the first request of a leadership that began at `since`.
   void inherit(const ProducerEntry& stored, MonoTime since);
 
-  // These return NONE, kRetryAfterAbort, or an error after which the client aborts.
+  // These return NONE, kRetryAfterAbort, kLateRequest, or an error after which the client aborts.
   ErrorCode admit_batch(const ProducerEntry& stored, const Sender& sender,
                         const ProducerBatch& batch);
   ErrorCode admit_offsets(const ProducerEntry& stored, const Sender& sender);

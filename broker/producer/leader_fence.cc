@@ -8,6 +8,9 @@
 namespace quokka {
 namespace {
 
+// This is half of librdkafka's default. A client with a shorter backoff merely has to reconnect.
+constexpr Duration kRetryBackoffMin = Duration::millis(50);
+
 // Returns true if AbortFence cannot check a batch that was sent to an earlier leadership.
 bool needs_live_connection(const ProducerEntry& stored, const Sender& sender) {
   if (stored.open_transaction_start.value >= 0) return true;
@@ -22,10 +25,11 @@ bool needs_live_connection(const ProducerEntry& stored, const Sender& sender) {
 
 // Offsets all have the same sequence number, and are not pipelined. After a leader change, an
 // earlier batch can follow a later one without being a retry.
-bool LeaderFence::Challenge::is_met_by(const Sender& sender, const ProducerBatch& batch) {
+bool LeaderFence::Challenge::is_met_by(const Sender& sender, const ProducerBatch& batch,
+                                       MonoTime now) {
   const int32_t sequence = batch.base_sequence;
   if (sender.connected_at != connected_at || is_later_sequence(first_sequence, sequence))
-    *this = {sender.connected_at, sequence, sequence};
+    *this = {sender.connected_at, now, sequence, sequence};
   else if (is_later_sequence(sequence, last_sequence))
     last_sequence = sequence;
   else
@@ -94,8 +98,10 @@ ErrorCode LeaderFence::admit(const ProducerBatch& batch, AppendOrigin origin, co
     if (sender.library != ClientLibrary::librdkafka) return kLateRequest;
     // If all new leaders closed their connections at once, librdkafka would report that all brokers
     // are down. Its re-bootstrap can then hang a transaction.
-    if (!producer.challenge.is_met_by(sender, batch))
+    if (!producer.challenge.is_met_by(sender, batch, now))
       return is_offsets ? ErrorCode::COORDINATOR_LOAD_IN_PROGRESS : ErrorCode::NOT_ENOUGH_REPLICAS;
+    // With socket.max.fails=0, a stalled connection delivers a request and its repetitions at once.
+    if (now - producer.challenge.began_at < kRetryBackoffMin) return kLateRequest;
   }
   if (has_aborted) {
     const ProducerEntry stored = *producers.find(batch.producer_id);
@@ -118,10 +124,8 @@ int32_t LeaderFence::additions_needed(const ProducerBatch& offsets, const Sender
                                       const ProducerStates& producers) const {
   if (!producers.has_aborted(offsets.producer_id, offsets.producer_epoch)) return 0;
   const ProducerEntry stored = *producers.find(offsets.producer_id);
-  // A commit at another leader does not show that KafkaJS's connection to this one has recovered.
-  // librdkafka's has, because a new leader makes that client retry.
-  const bool is_counted = sender.may_be_kafkajs || (sender.library == ClientLibrary::librdkafka &&
-                                                    stored.sequences->follows_abort);
+  const bool is_counted =
+      sender.library == ClientLibrary::librdkafka && stored.sequences->follows_abort;
   if (!is_counted || stored.open_transaction_start.value < 0) return 0;
   const Producer* known = producers_.find(offsets.producer_id);
   return known != nullptr && known->offset_commits > 0 ? known->offset_commits + 1 : INT32_MAX;

@@ -40,11 +40,11 @@ class LeaderFence {
   };
   // The requests that were rejected to test whether their connection is still in use.
   struct Challenge {
-    MonoTime connected_at{};
+    MonoTime connected_at{}, began_at{};
     int32_t first_sequence = -1, last_sequence = -1;
 
     // Returns true if `batch` repeats a rejected request. Otherwise it records it as rejected.
-    bool is_met_by(const Sender& sender, const ProducerBatch& batch);
+    bool is_met_by(const Sender& sender, const ProducerBatch& batch, MonoTime now);
   };
   struct Producer {
     std::optional<Marker> marker;

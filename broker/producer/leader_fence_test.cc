@@ -12,6 +12,7 @@ class LeaderFenceTest : public testing::Test {
   LeaderFenceTest() { fence_.on_leading(LeaderEpoch(0), false, tick()); }
 
   MonoTime tick() { return now_ = now_ + Duration::millis(1); }
+  void back_off() { now_ = now_ + Duration::millis(100); }
   Sender connect(ClientLibrary library = ClientLibrary::librdkafka) {
     return {tick(), true, library};
   }
@@ -154,11 +155,14 @@ TEST_F(LeaderFenceTest, A10LibrdkafkaKeepsItsConnectionToANewLeaderIfItRetries) 
     EXPECT_EQ(produce(old, sequence), ErrorCode::NOT_ENOUGH_REPLICAS);
   for (const int32_t sequence : {1, 2})
     EXPECT_EQ(produce(current, sequence), ErrorCode::NOT_ENOUGH_REPLICAS);
+  back_off();
   for (const int32_t sequence : {1, 2, 3}) EXPECT_EQ(produce(current, sequence), ErrorCode::NONE);
   EXPECT_EQ(produce(old, 4), kLateRequest);
   fence_.on_leading(LeaderEpoch(4), false, tick());
   for (const Sender& sender : {old, current})
     EXPECT_EQ(commit_offsets(sender), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  EXPECT_EQ(commit_offsets(current), kLateRequest) << "this copy was sent before the rejection";
+  back_off();
   EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
 }
 
@@ -185,28 +189,38 @@ TEST_F(LeaderFenceTest, A10ATransactionThatLateOffsetsMayHaveOpenedMustAbort) {
 }
 
 TEST_F(LeaderFenceTest, A10FurtherOffsetsAfterAnAbortNeedTheirOwnAddOffsetsRequests) {
-  const Sender kafkajs = connect_kafkajs();
+  const Sender client = connect();
   const auto needed = [&](const Sender& sender) {
     ProducerBatch offsets;
     offsets.producer_id = ProducerId(7);
     offsets.producer_epoch = ProducerEpoch(0);
     return fence_.additions_needed(offsets, sender, producers_);
   };
-  ASSERT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
-  EXPECT_EQ(needed(kafkajs), 0);
+  ASSERT_EQ(commit_offsets(client), ErrorCode::NONE);
+  EXPECT_EQ(needed(client), 0);
   abort(connect());
   for (const int32_t additions : {0, 2, 3}) {
-    EXPECT_EQ(needed(kafkajs), additions);
-    EXPECT_EQ(needed(connect()), additions);
+    EXPECT_EQ(needed(client), additions);
     EXPECT_EQ(needed(connect(ClientLibrary::franz_go)), 0) << "it adds a group only once";
-    ASSERT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
+    ASSERT_EQ(commit_offsets(client), ErrorCode::NONE);
   }
-  commit();
-  ASSERT_EQ(commit_offsets(kafkajs), ErrorCode::NONE);
-  EXPECT_EQ(needed(kafkajs), 2);
-  EXPECT_EQ(needed(connect()), 0);
   fence_.on_leading(LeaderEpoch(2), false, tick());
-  EXPECT_EQ(needed(kafkajs), INT32_MAX);
+  EXPECT_EQ(needed(client), INT32_MAX);
+  commit();
+  ASSERT_EQ(commit_offsets(connect()), ErrorCode::NONE);
+  EXPECT_EQ(needed(client), 0);
+}
+
+TEST_F(LeaderFenceTest, A10KafkajsSendsOffsetsOnANewConnectionAfterAnAbort) {
+  const Sender old = connect_kafkajs();
+  abort(connect());
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(commit_offsets(old), kLateRequest);
+  const Sender current = connect_kafkajs();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
+  commit();
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  EXPECT_EQ(commit_offsets(current), kLateRequest);
+  EXPECT_EQ(commit_offsets(connect_kafkajs()), ErrorCode::NONE);
 }
 
 TEST_F(LeaderFenceTest, A10JavaRetriesItsFirstOffsetsAfterAnAbort) {

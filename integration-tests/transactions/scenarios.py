@@ -158,7 +158,7 @@ def test_stalled_offsets(scenario: Scenario) -> None:
     scenario.end("abort", 1)
     stall.has_ended = True
     scenario.run("begin send", 2)
-    scenario.expect_error("offsets", 2, "generation")
+    scenario.expect_error("offsets", 2, "Closed connection|ECONNRESET")
     scenario.end("abort", 2)
     scenario.run("begin send offsets offsets", 3)
     scenario.end("commit", 3)
