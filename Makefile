@@ -476,14 +476,14 @@ real-stores-test: $(OUT)/integration-tests/tiering/integration-tests all
 
 # `make simulation SEEDS=1-100` simulates one cluster per seed, in two processes. TRACE=1 prints the
 # events, ONLY=kill injects only that fault, and DISTURBED sets for how many seconds faults occur.
-# LINKS=1 simulates two linked clusters instead, and RESTORES=1 restores of ZooKeeper.
+# LINKS=1 simulates two linked clusters instead, RESTORES=1 restores of ZooKeeper, and CUTS=1 network cuts.
 SEEDS ?= 1-20
 SIMULATE := $(OUT)/integration-tests/simulation/simulate
 SIMULATION := $(OUT)/integration-tests/simulation/main.o $(call objects,$(filter integration-tests/simulation/%,$(LIBRARY_SOURCES)))
 $(SIMULATE): $(SIMULATION) $(ARCHIVES)
 	$(LINK) $(LIBS)
 simulation: $(SIMULATE)
-	@$< $(SEEDS) $(if $(LINKS),--links) $(if $(RESTORES),--restores) $(if $(TRACE),--trace) $(if $(ONLY),--only $(ONLY)) $(if $(DISTURBED),--seconds $(DISTURBED))
+	@$< $(SEEDS) $(if $(LINKS),--links) $(if $(RESTORES),--restores) $(if $(CUTS),--cuts) $(if $(TRACE),--trace) $(if $(ONLY),--only $(ONLY)) $(if $(DISTURBED),--seconds $(DISTURBED))
 simulation-program: $(SIMULATE)
 # Each seed must give the same run with clang (debug) and g++ (shipped).
 compare-simulations:

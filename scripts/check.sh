@@ -167,6 +167,7 @@ run_long_part() {
       step simulation VARIANT=shipped simulation SEEDS=1-250
       step "simulation of links" VARIANT=shipped simulation LINKS=1 SEEDS=1-40
       step "simulation of restores" VARIANT=shipped simulation RESTORES=1 SEEDS=1-1000
+      step "simulation of network cuts" VARIANT=shipped simulation CUTS=1 SEEDS=1-5000
       step "simulation, both compilers" compare-simulations SEEDS=1-12
       ;;
     quick-start)

@@ -10,12 +10,13 @@ constexpr std::string_view kRoot = "root";
 
 // Of the broker's components those that log.
 constexpr std::string_view kComponents[] = {
-    "admin",        "audit",   "authorizer", "balance",    "broker",       "cleaner", "client",
-    "config",       "configs", "control",    "controller", "dead_letters", "disk",    "failover",
-    "fetch",        "group",   "handlers",   "journal",    "link",         "log",     "net",
-    "node",         "peers",   "quota",      "recovery",   "registration", "remote",  "replica",
-    "request",      "runner",  "runtime",    "security",   "session",      "share",   "share_state",
-    "state_change", "topics",  "txn"};
+    "admin",        "audit",        "authorizer", "balance", "broker",     "cleaner",
+    "client",       "config",       "configs",    "control", "controller", "dead_letters",
+    "disk",         "failover",     "fetch",      "group",   "handlers",   "journal",
+    "link",         "log",          "net",        "node",    "peers",      "quota",
+    "recovery",     "registration", "relay",      "remote",  "replica",    "request",
+    "runner",       "runtime",      "security",   "session", "share",      "share_state",
+    "state_change", "topics",       "txn"};
 // The components that serve requests. A Kafka logger that stands for "handlers" covers all of them.
 constexpr std::string_view kRequestComponents[] = {"handlers", "control", "fetch", "request",
                                                    "topics"};

@@ -50,9 +50,11 @@ export function brokerRemarks(broker, isLive) {
   const causeOf = (wanted) => failoverFindingsOf(broker).find(({kind}) => kind === wanted)?.cause;
   const failure = brokerFailure(broker, isLive);
   const [lostContact, probation] = ['contact-lost', 'broker-flapping'].map(causeOf);
+  const cut = causeOf('network-cut');
   return [
     failure && {text: failure, kind: 'bad', title: causeOf('broker-suspected')},
     lostContact && {text: 'reported by one witness', kind: 'poor', title: lostContact},
+    cut && {text: 'cannot reach other brokers', kind: 'bad', title: cut},
     probation && {text: 'on probation', kind: 'poor', title: probation},
   ];
 }

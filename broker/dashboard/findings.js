@@ -18,6 +18,7 @@ const TITLES = {
   'disk-full': 'A disk is full',
   'file-limit': 'Few file descriptors left',
   'group-behind': 'Consumer lag',
+  'network-cut': 'The network between brokers is cut',
   'group-rebalances-often': 'Frequent rebalances',
   'group-rebalancing': 'Rebalance in progress',
   'link-incomplete': 'A link is incomplete',

@@ -27,6 +27,7 @@ const FAILOVER_KINDS = [
   'broker-suspected',
   'disk-hangs',
   'contact-lost',
+  'network-cut',
   'no-fast-failover',
   'broker-flapping',
   'recent-failover',

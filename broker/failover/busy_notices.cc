@@ -1,6 +1,7 @@
 #include "broker/failover/busy_notices.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "coord/failover/detector.h"
 #include "coord/failover/witness_ring.h"
@@ -32,11 +33,14 @@ Duration BusyNotices::check(FailoverTiming timing) {
   const Duration lag = measure_lag();
   // A heartbeat takes about three turns of a loop, so a smaller lag cannot make it too late.
   if (lag.us * 2 < timing.heartbeat_interval().us) return {};
-  for (const Incarnation& witness : witnesses_of(context_.self(), client_.view()->brokers())) {
-    if (!notified_.insert(witness.id).second) continue;
-    client_.send<PeerHeartbeatResponse>(
-        witness.id, PeerHeartbeatRequest{witness.id, 0, context_.self()}, {.version = 0},
-        [this, id = witness.id](const auto&) { notified_.erase(id); });
+  std::set<BrokerId> witnesses = std::exchange(pinged_by_, {});
+  for (const Incarnation& each : witnesses_of(context_.self(), client_.view()->brokers()))
+    witnesses.insert(each.id);
+  for (const BrokerId id : witnesses) {
+    if (!notified_.insert(id).second) continue;
+    client_.send<PeerHeartbeatResponse>(id, PeerHeartbeatRequest{id, 0, context_.self()},
+                                        {.version = 0},
+                                        [this, id](const auto&) { notified_.erase(id); });
   }
   // A loop that is stuck for good must not keep this broker from reporting others.
   return std::min(lag, Duration{timing.silence.us * Detector::kBusySilences});

@@ -24,6 +24,8 @@ class BusyNotices {
   // Call it at least once per heartbeat interval. Returns how far the slowest loop is behind, or
   // zero if that is negligible.
   Duration check(FailoverTiming timing);
+  // A broker that pings this one misses a response, so it gets the next notice too.
+  void on_ping(BrokerId sender) { pinged_by_.insert(sender); }
 
  private:
   // An empty task on an event loop. The time for which it has not run is the lag of that loop.
@@ -36,7 +38,8 @@ class BusyNotices {
 
   NodeContext& context_;
   BrokerClient client_;
-  std::vector<Ping> pings_;      // one for each loop
+  std::vector<Ping> pings_;  // one for each loop
+  std::set<BrokerId> pinged_by_;
   std::set<BrokerId> notified_;  // the witnesses that have yet to respond to a notice
 };
 

@@ -95,7 +95,7 @@ std::string accusation_text(BrokerId id, const Accusation& accusation) {
   if (accusation.outcome == Accusation::Outcome::too_many_suspects)
     return text +
            " Too many brokers seem to have failed at once, so its work stays in place until some "
-           "recover or their ZooKeeper sessions expire";
+           "recover or a check through ZooKeeper confirms the failure";
   if (accusation.evidence == Evidence::disk)
     return text +
            " The controller moves the leaderships of the replicas there and takes them out of "

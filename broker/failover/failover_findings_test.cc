@@ -1,5 +1,6 @@
 // Tests which findings follow from failure reports, and that a healthy cluster has none.
 #include "broker/failover/failover_findings.h"
+#include "broker/failover/cut_findings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -50,6 +51,23 @@ class FailoverFindings : public ::testing::Test {
   bool is_on_ = true;
   Problems found_;
 };
+
+TEST_F(FailoverFindings, ACutHasItsDirectionAndItsPartitions) {
+  const BrokerId one(1), two(2);
+  ClusterUpdate update;
+  update.topics.push_back({"t", {}, {}});
+  int32_t index = 0;
+  for (const std::vector<BrokerId>& isr : {std::vector{one, two}, {one}, {two, one}})
+    update.topics[0].partitions.push_back(
+        {PartitionIndex(index++), isr[0], {}, {}, {}, isr, {one, two}, {}});
+  ViewChanges changes;
+  const Problems found = explain_cuts({{two, one}}, *ClusterView().after(update, changes), {});
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].severity, Severity::error);
+  for (const char* part : {"Broker 2 cannot reach broker 1", "No cut is reported in the opposite",
+                           "acks=all to t-0.", "ISR of t-1."})
+    EXPECT_THAT(found[0].cause, HasSubstr(part));
+}
 
 TEST_F(FailoverFindings, AuthenticationExplainsASuspicionOnlyIfItFailsForEveryWitness) {
   report(3, 1);

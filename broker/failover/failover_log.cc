@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/failover/cut_findings.h"
 #include "broker/failover/failover_findings.h"
 #include "coord/failover/witness_ring.h"
 #include "protocol/base/log.h"
@@ -39,6 +40,7 @@ FailoverLog::FailoverLog(NodeContext& context) : context_(context) {
                    "the failovers that this broker has performed as the controller");
   metrics.gauge(kFailoverFamily, "SuspectedBrokerCount");
   metrics.gauge(kFailoverFamily, "BrokersOnProbationCount");
+  metrics.gauge(kFailoverFamily, "NetworkCutCount");
   metrics.gauge(kFailoverFamily, "WatchedBrokerCount", {}, [&context] {
     if (!is_failover_on(context)) return 0.0;
     return static_cast<double>(watched_by(context.self(), context.view().get()->brokers()).size());
@@ -64,6 +66,16 @@ void FailoverLog::on_own_reports(const std::vector<FailureReport>& before,
     else if (report.evidence == Evidence::silence)
       log_warn("Reporting broker {} as failed: it has not responded to heartbeats for {} ms",
                report.subject.id, age_ms);
+    else if (report.evidence == Evidence::cut)
+      log_warn(
+          "Reporting a network cut from this broker to broker {}: it has not responded to "
+          "heartbeats for {} ms, but responds through ZooKeeper, which now relays control requests",
+          report.subject.id, age_ms);
+    else if (report.evidence == Evidence::absent)
+      log_warn("Reporting broker {} as failed: it does not respond through ZooKeeper",
+               report.subject.id);
+    else if (report.evidence == Evidence::stranded)
+      log_warn("Reporting that the controller, broker {}, has lost ZooKeeper", report.subject.id);
     else
       log_error("Reporting that a disk hangs: a write to {} has been blocked for {} ms",
                 list_text(report.disks.directories), age_ms);
@@ -86,7 +98,16 @@ void FailoverLog::on_accusations(const Accusations& before, const Accusations& n
     if (former->suspects.contains(id) && !accused.suspects.contains(id))
       log_end_of_suspicion(id, accusation);
   context_.metrics().gauge(kFailoverFamily, "SuspectedBrokerCount").set(suspects);
+  accused.cuts = former->cuts;
   accused_.set(std::move(accused));
+}
+
+void FailoverLog::on_cuts(const Cuts& cuts) {
+  if (cuts == accused_.get()->cuts) return;
+  AccusedBrokers accused = *accused_.get();
+  accused.cuts = cuts;
+  accused_.set(std::move(accused));
+  context_.metrics().gauge(kFailoverFamily, "NetworkCutCount").set(std::ssize(cuts));
 }
 
 void FailoverLog::log_end_of_suspicion(BrokerId id, const Accusation& accusation) const {
@@ -166,9 +187,12 @@ Problems FailoverLog::recent_failovers() const {
 Problems FailoverLog::suspicions(const Accusations& accusations, const Question& question,
                                  const Problems& found) const {
   const ClusterViewPtr view = context_.view().get();
-  return explain_suspicions({*view, accusations, probations_, is_failover_on(context_),
-                             context_.loop().now(), context_.loop().wall_now()},
-                            question, found);
+  Problems problems = explain_suspicions({*view, accusations, probations_, is_failover_on(context_),
+                                          context_.loop().now(), context_.loop().wall_now()},
+                                         question, found);
+  for (Problem& each : explain_cuts(accused_.get()->cuts, *view, question))
+    problems.push_back(std::move(each));
+  return problems;
 }
 
 }  // namespace quokka

@@ -24,6 +24,7 @@ class FailoverLog {
   void on_own_reports(const std::vector<FailureReport>& before,
                       const std::vector<FailureReport>& now);
   void on_accusations(const Accusations& before, const Accusations& now);
+  void on_cuts(const Cuts& cuts);
   void on_probations(std::map<BrokerId, Probation::Term> terms);
   // Only the controller calls it, after it has moved work away from suspects.
   void on_moved(const MovedWorkBySuspect& moved, const Accusations& accusations);

@@ -4,14 +4,21 @@
 #include <iterator>
 #include <utility>
 
+#include "broker/failover/failover_findings.h"
+#include "broker/peers/peer_router.h"
+#include "broker/peers/replica_fetchers.h"
 #include "broker/replica/replica_table.h"
 #include "coord/controller/runner.h"
 #include "coord/failover/depose_controller.h"
-#include "coord/znodes/paths.h"
+#include "coord/failover/witness_ring.h"
+#include "coord/relay/relay.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
 namespace {
+
+// One listing must return the names of all reports, and jute.maxbuffer is 1 MB by default.
+constexpr size_t kClusterReportsMax = 12'000;
 
 const Accusation* find_suspicion(const Accusations& accusations, BrokerId id) {
   const auto found = accusations.find(id);
@@ -24,11 +31,22 @@ const Accusation* find_suspicion(const Accusations& accusations, BrokerId id) {
 FailoverSubsystem::FailoverSubsystem(NodeContext& context)
     : context_(context),
       responder_(
+          context.view(),
           {[this](BrokerId id) { scope_.post([this, id] { heartbeats_.on_busy(id); }); },
            [this](BrokerId id, BrokerEpoch epoch) {
              scope_.post([this, id, epoch] { heartbeats_.on_controlled_shutdown({id, epoch}); });
+           },
+           [this](PartitionLeaders leaders) {
+             scope_.post(
+                 [this, leaders = std::move(leaders)] { replaced_leaders_.on_leaders(leaders); });
            }}),
-      heartbeats_(context, [this] { publish_reports(); }),
+      heartbeats_(
+          context, responder_,
+          {[this] {
+             update_routes();
+             publish_reports();
+           },
+           [this](PartitionLeaders leaders) { replaced_leaders_.on_leaders(std::move(leaders)); }}),
       hung_disks_({context.loop(), context.pool(), context.ports().disk,
                    context.services().get<LogDirectories>()},
                   [this](bool has_recovered) {
@@ -37,7 +55,10 @@ FailoverSubsystem::FailoverSubsystem(NodeContext& context)
                   }),
       postponed_work_(context),
       board_(context.services().get<ZookeeperSession>(), context.loop(), context.self(),
-             [this] { apply_reports(); }),
+             [this] {
+               apply_reports();
+               publish_reports();
+             }),
       replaced_leaders_(context),
       leader_changes_(context),
       log_(context),
@@ -69,6 +90,7 @@ void FailoverSubsystem::reconfigure(const BrokerConfig& config) {
   context_.services().get<ReplicaTable>().ack_hold().set_times(
       timing_.silence, Duration::millis(config.zookeeper_session_timeout_ms),
       context_.loop().now());
+  context_.services().get<PeerRouter>().relay().set_accepts_streams(timing_.is_on());
   hung_disks_.set_timing(timing_);
   tick();
 }
@@ -79,22 +101,8 @@ void FailoverSubsystem::tick() {
   publish_reports();
   board_.tick();
   apply_reports();
-  probe_zookeeper();
   // The samples of the disks are rare if the silence is long.
   postponed_work_.retry(false);
-}
-
-// A broker that gets no heartbeats can still learn of a failover from ZooKeeper. So a response from
-// ZooKeeper lets AckHold stop renewing the hold of acks=1.
-void FailoverSubsystem::probe_zookeeper() {
-  AckHold& hold = context_.services().get<ReplicaTable>().ack_hold();
-  auto& session = context_.services().get<ZookeeperSession>();
-  if (!hold.is_cut_off(context_.loop().now()) || !session.is_connected()) return;
-  session.exists(std::string(znodes::kController), Watch::no,
-                 scope_.bind([this, &hold](ZkOutcome outcome, const ZnodeStat&) {
-                   if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node)
-                     hold.on_contact(context_.loop().now());
-                 }));
 }
 
 // The controlled shutdown is over by now, and the listeners close next.
@@ -102,10 +110,40 @@ void FailoverSubsystem::drain(Task done) {
   // Without a controlled shutdown, this broker still leads its partitions. It does not announce its
   // stop then, so that its witnesses report it and the leaderships move.
   if (context_.config().controlled_shutdown_enable) responder_.announce_stop();
+  context_.services().get<PeerRouter>().relay().stop_receiving();
   hung_disks_.stop();
   heartbeats_.update({});
   is_running_ = false;
   done();
+}
+
+void FailoverSubsystem::update_routes() {
+  std::set<BrokerId> relayed;
+  std::set<Incarnation> unreachable;
+  for (const Detector::Loss& loss : heartbeats_.losses()) {
+    if (loss.evidence == Evidence::cut) relayed.insert(loss.subject.id);
+    if (loss.evidence == Evidence::cut || loss.evidence == Evidence::absent)
+      unreachable.insert(loss.subject);
+  }
+  auto& router = context_.services().get<PeerRouter>();
+  router.set_relayed(std::move(relayed));
+  const ClusterViewPtr view = context_.view().get();
+  for (const Incarnation& each : std::exchange(unreachable_, unreachable)) {
+    const BrokerView* broker = view->broker(each.id);
+    if (unreachable.contains(each) || broker == nullptr || broker->registration != each.epoch)
+      continue;
+    router.reconnect(each.id);
+    context_.services().get<ReplicaFetchers>().reconnect(each.id);
+  }
+}
+
+// All brokers notice a failure, but the reports of the witnesses on the ring usually suffice.
+bool FailoverSubsystem::is_worth_reporting(const FailureReport& report) const {
+  if (report.evidence == Evidence::cut || std::ranges::count(own_reports_, report) > 0) return true;
+  const Accusation* known = find_suspicion(accusations_, report.subject.id);
+  if (known == nullptr) return true;
+  if (report.evidence == Evidence::absent) return !known->is_conclusive;
+  return heartbeats_.is_successor(report.subject) || !known->suspect.is_unreachable;
 }
 
 void FailoverSubsystem::publish_reports() {
@@ -115,6 +153,13 @@ void FailoverSubsystem::publish_reports() {
     for (const Detector::Loss& loss : heartbeats_.losses())
       reports.push_back(
           {loss.subject, witness, loss.evidence, Duration::millis(loss.age.to_millis())});
+  std::erase_if(reports, [this](const FailureReport& each) { return !is_worth_reporting(each); });
+  std::ranges::stable_partition(reports,
+                                [](const auto& each) { return each.evidence != Evidence::cut; });
+  // All brokers may add reports at the same time, so each takes only its share of the free room.
+  const size_t room = kClusterReportsMax - std::min(kClusterReportsMax, board_.size());
+  const size_t share = room / (context_.view().get()->brokers().size() + 1);
+  reports.resize(std::min(reports.size(), std::max(own_reports_.size() + share, kWitnesses)));
   if (const auto& hung = hung_disks_.report(); hung && witness.epoch.value >= 0)
     reports.push_back({witness, witness, Evidence::disk, hung->age, hung->disks});
   if (reports == own_reports_) return;
@@ -128,21 +173,33 @@ void FailoverSubsystem::apply_reports() {
   const MonoTime now = context_.loop().now();
   const std::vector<DatedReport> reports =
       timing_.is_on() ? board_.reports() : std::vector<DatedReport>();
+  const ClusterViewPtr view = context_.view().get();
+  heartbeats_.set_has_reports(std::ranges::any_of(
+      reports, [](const DatedReport& each) { return each.report.evidence != Evidence::stranded; }));
   const Accusations before = std::exchange(
-      accusations_,
-      reports.empty() ? Accusations() : judge(reports, context_.view().get()->brokers(), self()));
+      accusations_, reports.empty() ? Accusations() : judge(reports, view->brokers(), self(), now));
+  for (const auto& [id, each] : accusations_)
+    if (const MonoTime end = each.since + kRefusalGrace; end > now)
+      grace_.call_at(end, [this] { apply_reports(); });
   if (before != accusations_) log_.on_accusations(before, accusations_);
 
   Suspicions suspicions{suspects_of(accusations_)};
-  probation_.update(suspicions.suspects, timing_, now);
-  for (const auto& [id, term] : probation_.terms(now)) suspicions.on_probation.insert(id);
-  log_.on_probations(probation_.terms(now));
+  if (!reports.empty()) suspicions.cuts = cuts_in(reports, view->brokers(), self());
+  // A controller of release 0.4.0 takes two cuts for a failure, and cannot relay its decision.
+  const bool is_behind_cuts = std::ranges::count(suspicions.cuts, context_.self(), &Cut::to) > 1;
+  log_.on_cuts(suspicions.cuts);
+  // A suspicion that the limit interrupts counts only once.
+  probation_.update(accused_in(accusations_).suspects, timing_, now);
+  const auto terms = probation_.terms(now, suspects_max(view->brokers()));
+  for (const auto& [id, term] : terms) suspicions.on_probation.insert(id);
+  log_.on_probations(terms);
   context_.services().get<ControllerRunner>().set_suspicions(std::move(suspicions));
 
   const Accusation* own = find_suspicion(accusations_, context_.self());
   if (own != nullptr && find_suspicion(before, context_.self()) == nullptr)
     context_.services().get<ReplicaTable>().ack_hold().begin(now);
-  replaced_leaders_.set_suspected(own != nullptr && own->suspect.is_unreachable);
+  replaced_leaders_.set_suspected(is_behind_cuts ||
+                                  (own != nullptr && own->suspect.is_unreachable));
   depose_suspected_controller();
 }
 
@@ -150,13 +207,17 @@ void FailoverSubsystem::apply_reports() {
 void FailoverSubsystem::depose_suspected_controller() {
   const BrokerId controller = context_.services().get<ControllerRunner>().controller_id();
   const Accusation* accusation = find_suspicion(accusations_, controller);
-  if (is_deposing_ || accusation == nullptr ||
-      std::ranges::count(accusation->witnesses, context_.self()) == 0)
-    return;
+  std::optional<Suspect> suspect;
+  for (const FailureReport& each : own_reports_)
+    if (each.evidence == Evidence::stranded && each.subject.id == controller)
+      suspect = Suspect{each.subject.epoch, "has lost ZooKeeper while a failover is due"};
+  if (accusation != nullptr && std::ranges::count(accusation->witnesses, context_.self()) > 0)
+    suspect = accusation->suspect;
+  if (is_deposing_ || !suspect) return;
   is_deposing_ = true;
   depose_controller(
-      context_.services().get<ZookeeperSession>(), {controller, accusation->suspect.epoch},
-      scope_.bind([this, controller, cause = accusation->suspect.cause](ControllerEpoch ended) {
+      context_.services().get<ZookeeperSession>(), {controller, suspect->epoch},
+      scope_.bind([this, controller, cause = suspect->cause](ControllerEpoch ended) {
         is_deposing_ = false;
         if (ended.value >= 0)
           log_warn("Deleted /controller to replace the controller of epoch {}: broker {} {}", ended,

@@ -1,6 +1,7 @@
 // The subsystem that detects failed brokers long before their ZooKeeper sessions expire.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "broker/failover/failover_log.h"
@@ -34,10 +35,11 @@ class FailoverSubsystem final : public Subsystem {
 
  private:
   Incarnation self() const;
+  void update_routes();
+  bool is_worth_reporting(const FailureReport& report) const;
   void publish_reports();
   void apply_reports();
   void depose_suspected_controller();
-  void probe_zookeeper();
 
   NodeContext& context_;
   FailoverTiming timing_;
@@ -48,6 +50,7 @@ class FailoverSubsystem final : public Subsystem {
   PostponedWork postponed_work_;
   ReportBoard board_;
   std::vector<FailureReport> own_reports_;
+  std::set<Incarnation> unreachable_;
   Accusations accusations_;
   Probation probation_;
   ReplacedLeaders replaced_leaders_;
@@ -55,6 +58,7 @@ class FailoverSubsystem final : public Subsystem {
   FailoverLog log_;
   bool is_deposing_ = false;
   Scope scope_;
+  Scope::Timer grace_{scope_};
 };
 
 }  // namespace quokka

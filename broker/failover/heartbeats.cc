@@ -4,9 +4,12 @@
 #include <utility>
 
 #include "broker/peers/authentication_finding.h"
+#include "broker/peers/peer_router.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/replica/replica_table.h"
+#include "coord/controller/runner.h"
 #include "coord/failover/witness_ring.h"
+#include "coord/relay/relay.h"
 #include "protocol/base/log.h"
 #include "protocol/base/timer_grid.h"
 
@@ -19,38 +22,85 @@ constexpr Duration kFirstHeartbeatRetry = Duration::millis(2);
 
 }  // namespace
 
-Heartbeats::Heartbeats(NodeContext& context, Task changed)
-    : context_(context), changed_(std::move(changed)), scope_(context.loop()) {}
+Heartbeats::Heartbeats(NodeContext& context, HeartbeatResponder& responder, Listeners listeners)
+    : context_(context),
+      responder_(responder),
+      listeners_(std::move(listeners)),
+      zookeeper_(context.services().get<ZookeeperSession>(), context.loop(),
+                 context.services().get<ReplicaTable>().ack_hold()),
+      scope_(context.loop()) {
+  const auto on_receipt = [this](BrokerId id, bool is_taken) {
+    reachability_.on_receipt(id, is_taken, context_.loop().now());
+    report_changes();
+  };
+  context.services().get<PeerRouter>().relay().set_listeners(
+      {scope_.bind(on_receipt), scope_.bind([this](BrokerId id) { on_ping(id); })});
+}
 
 void Heartbeats::update(FailoverTiming timing) {
+  zookeeper_.probe(false);
   const ClusterViewPtr view = context_.view().get();
   if (timing == timing_ && view->brokers_digest() == brokers_digest_) return;
   if (timing != std::exchange(timing_, timing)) {
     // The heartbeats in flight and the next check have the former interval, which may be long.
     links_.clear();
     check_.cancel();
+    next_ping_round_ = {};
   }
   brokers_digest_ = view->brokers_digest();
-  const std::vector<Incarnation> subjects =
+  successors_ =
       timing.is_on() ? watched_by(context_.self(), view->brokers()) : std::vector<Incarnation>();
   // A broker that watches others is also watched.
-  context_.services().get<ReplicaTable>().ack_hold().set_has_witnesses(!subjects.empty());
-  detector_.watch(subjects, suspects_max(view->brokers()), timing, context_.loop().now());
+  context_.services().get<ReplicaTable>().ack_hold().set_has_witnesses(!successors_.empty());
+  detector_.watch(successors_, suspects_max(view->brokers()), timing, context_.loop().now());
+  std::vector<Incarnation> subjects;
+  for (const BrokerView& each : view->brokers())
+    if (!successors_.empty() && each.has_heartbeats && each.id != context_.self())
+      subjects.push_back({each.id, each.registration});
+  reachability_.watch(subjects, timing, context_.loop().now());
+  if (subjects.empty()) responder_.set_state(false, {});
+  // A new successor gets a new connection, because Detector needs its first response at once.
   std::erase_if(links_, [&](const auto& each) {
-    return std::ranges::find(subjects, each.first) == subjects.end();
+    const auto& [subject, link] = each;
+    return !std::ranges::binary_search(subjects, subject) ||
+           (is_successor(subject) && !link->is_successor && !link->is_stopping);
   });
   for (const Incarnation& subject : subjects) {
     std::unique_ptr<Link>& link = links_[subject];
-    if (link) continue;
-    link = std::make_unique<Link>(context_, kHeartbeatConnectTimeout);
-    send(subject.id, *link);
+    const bool is_new = link == nullptr;
+    if (is_new) link = std::make_unique<Link>(context_, kHeartbeatConnectTimeout);
+    const bool was_successor = std::exchange(link->is_successor, is_successor(subject));
+    if (link->is_stopping && link->is_successor && !was_successor)
+      detector_.on_stopping(subject.id, context_.loop().now());
+    if (is_new) send(subject.id, *link);
   }
   if (!check_.is_pending()) plan_check();
   scope_.post([this] { report_changes(); });
 }
 
 void Heartbeats::on_controlled_shutdown(const Incarnation& broker) {
-  if (links_.contains(broker)) detector_.on_controlled_shutdown(broker.id);
+  if (links_.contains(broker)) reachability_.on_controlled_shutdown(broker.id);
+  if (is_successor(broker)) detector_.on_controlled_shutdown(broker.id);
+}
+
+void Heartbeats::on_busy(BrokerId id) {
+  detector_.on_busy(id, context_.loop().now());
+  reachability_.on_busy(id, context_.loop().now());
+}
+
+// The sender may be a follower behind a new cut, which is about to take over leaderships. The
+// controller goes on pinging for as long as a cut lasts, and that must not slow acks=1 down.
+void Heartbeats::on_ping(BrokerId id) {
+  busy_notices_.on_ping(id);
+  const MonoTime now = context_.loop().now();
+  for (const auto& [subject, link] : links_)
+    if (subject.id == id &&
+        std::exchange(link->pings_until, now + Duration{timing_.silence.us * 10}) <= now)
+      context_.services().get<ReplicaTable>().ack_hold().begin(now);
+}
+
+Duration Heartbeats::interval_of(const Link& link) const {
+  return link.is_successor ? timing_.heartbeat_interval() : timing_.distant_interval();
 }
 
 Problems Heartbeats::authentication_failures() const {
@@ -66,8 +116,20 @@ Problems Heartbeats::authentication_failures() const {
 void Heartbeats::send(BrokerId id, Link& link) {
   // The first request asks for an immediate response, because the detector is slower to report a
   // subject that has never responded.
-  const Duration wait = link.has_responded ? timing_.heartbeat_interval() : Duration();
-  const PeerHeartbeatRequest request{id, static_cast<int32_t>(wait.to_millis())};
+  const Duration wait = link.has_responded ? interval_of(link) : Duration();
+  PeerHeartbeatRequest request{id, static_cast<int32_t>(wait.to_millis())};
+  request.is_distant = !link.is_successor;
+  request.has_reports = has_reports_;
+  if (lacks_zookeeper_) {
+    request.leaders_wanted_by = context_.self();
+    request.leaders_revision = link.received_revision;
+  }
+  PartitionLeaders leaders;
+  if (const ClusterViewPtr view = context_.view().get();
+      link.lacks_zookeeper && may_have_been_replaced(*view, id) &&
+      std::exchange(link.sent_revision, view->revision()) != view->revision())
+    leaders = leaders_for(*view, id);
+  request.leaders = leaders;
   link.client.send<PeerHeartbeatResponse>(
       id, request,
       {.version = 0, .timeout = Duration{timing_.silence.us * 4}, .outlasts_failover = true},
@@ -86,27 +148,58 @@ void Heartbeats::on_result(BrokerId id, Link& link,
   link.last_error = result ? std::nullopt : std::optional(result.error());
   if (!result || error == ErrorCode::BROKER_NOT_AVAILABLE) {
     const std::string cause = result ? "another broker has its address" : result.error().message;
-    if (!result && is_authentication_error(result.error()))
+    using Failure = Reachability::Failure;
+    Failure failure = cause.ends_with(kConnectionRefused) ? Failure::refused : Failure::other;
+    if (!result && is_authentication_error(result.error())) failure = Failure::authentication;
+    if (failure == Failure::authentication)
       log_warn_every_for(std::to_string(id.value), Duration::seconds(60),
                          "Cannot authenticate to broker {}. Retrying. Cause: {}", id, cause);
     else
       log_debug("A heartbeat to broker {} failed: {}", id, cause);
-    detector_.on_failure(id, cause.ends_with(kConnectionRefused), now);
+    if (link.is_successor) detector_.on_failure(id, failure == Failure::refused, now);
+    if (reachability_.on_failure(id, failure, now))
+      context_.services().get<PeerRouter>().relay().ping(id);
+    link.has_responded = link.lacks_zookeeper = false;
+    link.sent_revision = 0;
+    link.received_revision = 0;
+    // The change is reported in a later task, because its listener may destroy this connection.
+    scope_.post([this] { report_changes(); });
     link.retries.first = kFirstHeartbeatRetry;
-    link.retries.cap = timing_.heartbeat_interval();
+    link.retries.cap = interval_of(link);
     send_after(link.retries.next_delay());
   } else if (result->message.is_stopping) {
-    detector_.on_stopping(id, now);
+    link.is_stopping = true;
+    if (link.is_successor) detector_.on_stopping(id, now);
+    reachability_.on_stopping(id);
+  } else if (!link.is_successor && error == ErrorCode::NONE && !result->message.has_relay) {
+    // Release 0.4.0 would take these heartbeats for those of a witness.
+    reachability_.on_stopping(id);
   } else {
     // An error response, such as an authorization failure, also proves that the broker is alive.
-    detector_.on_response(id, now);
-    link.has_responded = true;
-    link.retries.reset();
+    on_response(id, link, result->message);
     report_refusal(error, id, ApiKey::PEER_HEARTBEAT, link.client.settings().user);
     error == ErrorCode::NONE ? send(id, link) : send_after(timing_.heartbeat_interval());
   }
-  // The change is reported in a later task, because its listener may destroy this connection.
-  if (detector_.losses() != losses_) scope_.post([this] { report_changes(); });
+  if (result &&
+      std::ranges::any_of(losses_, [id](const auto& each) { return each.subject.id == id; }))
+    scope_.post([this] { report_changes(); });
+}
+
+void Heartbeats::on_response(BrokerId id, Link& link, const PeerHeartbeatResponse& response) {
+  const MonoTime now = context_.loop().now();
+  if (link.is_successor) detector_.on_response(id, now);
+  reachability_.on_response(id,
+                            {interval_of(link),
+                             response.has_relay,
+                             response.lacks_zookeeper,
+                             {response.lost_peers.begin(), response.lost_peers.end()}},
+                            now);
+  link.has_responded = true;
+  link.lacks_zookeeper = response.lacks_zookeeper;
+  link.retries.reset();
+  if (response.leaders_revision == 0) return;
+  link.received_revision = response.leaders_revision;
+  listeners_.on_leaders({response.leaders.begin(), response.leaders.end()});
 }
 
 void Heartbeats::plan_check() {
@@ -115,19 +208,39 @@ void Heartbeats::plan_check() {
   if (!planned) return;
   planned = std::min(*planned, next_multiple(now, timing_.heartbeat_interval()));
   check_.call_at(*planned, [this, planned = *planned] {
-    detector_.set_own_lag(busy_notices_.check(timing_));
-    detector_.on_check(planned, context_.loop().now());
+    check(planned);
     update(timing_);
     if (!check_.is_pending()) plan_check();
     report_changes();
   });
 }
 
+void Heartbeats::check(MonoTime planned) {
+  const MonoTime now = context_.loop().now();
+  const Duration lag = busy_notices_.check(timing_);
+  detector_.set_own_lag(lag);
+  detector_.on_check(planned, now);
+  const BrokerId controller = context_.services().get<ControllerRunner>().controller_id();
+  const std::vector<BrokerId> to_ping =
+      reachability_.on_check({context_.self(), controller, has_reports_, lag}, planned, now);
+  // Detector asks for additional checks, which must not hasten the count of unread pings.
+  if (now < next_ping_round_) return;
+  next_ping_round_ = next_multiple(now, timing_.heartbeat_interval());
+  for (const BrokerId id : to_ping) context_.services().get<PeerRouter>().relay().ping(id);
+  const Duration patience{timing_.silence.us / 2};
+  lacks_zookeeper_ = zookeeper_.is_silent_for(patience);
+  responder_.set_state(lacks_zookeeper_, reachability_.late_peers(timing_.silence + lag, now));
+  zookeeper_.probe(responder_.take_has_reports() ||
+                   !reachability_.late_peers(patience, now).empty());
+}
+
 void Heartbeats::report_changes() {
   std::vector<Detector::Loss> losses = detector_.losses();
+  for (const Detector::Loss& each : reachability_.losses())
+    if (each.evidence != Evidence::refused || !is_successor(each.subject)) losses.push_back(each);
   if (losses == losses_) return;
   losses_ = std::move(losses);
-  changed_();
+  listeners_.on_losses();
 }
 
 }  // namespace quokka

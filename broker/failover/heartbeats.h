@@ -1,31 +1,44 @@
-// Sends this broker's heartbeats to the brokers that it watches.
+// Sends this broker's heartbeats to all other brokers.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
 #include "broker/failover/busy_notices.h"
+#include "broker/failover/zookeeper_probe.h"
+#include "broker/peers/heartbeat_responder.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/causes/problem.h"
 #include "coord/failover/detector.h"
+#include "coord/failover/reachability.h"
 #include "protocol/base/backoff.h"
 #include "protocol/messages/peer_heartbeat.h"
 
 namespace quokka {
 
-// Sends PeerHeartbeat requests, and passes their results to Detector. Each watched broker, called a
-// subject, has a connection of its own with one request in flight. FailoverSubsystem owns this
-// object and calls it on the coordination loop.
+// Sends PeerHeartbeat requests, and passes their results to Reachability and, for the successors
+// on the ring, to Detector. Each broker, called a subject, has a connection of its own with one
+// request in flight. FailoverSubsystem owns this object and calls it on the coordination loop.
 class Heartbeats {
  public:
-  // `changed` runs after losses() has changed, never within a call.
-  Heartbeats(NodeContext& context, Task changed);
+  // They never run within a call.
+  struct Listeners {
+    Task on_losses;  // after losses() has changed
+    Function<void(PartitionLeaders)> on_leaders;
+  };
+
+  Heartbeats(NodeContext& context, HeartbeatResponder& responder, Listeners listeners);
 
   // Follows the brokers of the view and the timing. It stops all heartbeats if failover is off.
   void update(FailoverTiming timing);
-  void on_busy(BrokerId id) { detector_.on_busy(id, context_.loop().now()); }
+  void set_has_reports(bool has_reports) { has_reports_ = has_reports; }
+  bool is_successor(const Incarnation& broker) const {
+    return std::ranges::count(successors_, broker) > 0;
+  }
+  void on_busy(BrokerId id);
   // Does nothing if this broker does not watch `broker`.
   void on_controlled_shutdown(const Incarnation& broker);
   const std::vector<Detector::Loss>& losses() const { return losses_; }
@@ -38,21 +51,37 @@ class Heartbeats {
         : client(context.broker_client("heartbeat", timeout)), scope(context.loop()) {}
     BrokerClient client;
     Backoff retries{};
-    bool has_responded = false;
+    bool is_successor = false;
+    bool has_responded = false;  // to the last heartbeat
+    bool is_stopping = false;
+    bool lacks_zookeeper = false;
+    uint64_t sent_revision = 0;  // of the leaders in a request
+    int64_t received_revision = 0;
+    MonoTime pings_until;  // An earlier ping from the subject belongs to the same outage.
     std::optional<Error> last_error{};  // nullopt after a response
     Scope scope;
   };
 
   void send(BrokerId id, Link& link);
   void on_result(BrokerId id, Link& link, const Result<Answer<PeerHeartbeatResponse>>& result);
+  void on_response(BrokerId id, Link& link, const PeerHeartbeatResponse& response);
+  Duration interval_of(const Link& link) const;
+  void on_ping(BrokerId id);
   void plan_check();
+  void check(MonoTime planned);
   void report_changes();
 
   NodeContext& context_;
-  Task changed_;
+  HeartbeatResponder& responder_;
+  Listeners listeners_;
   FailoverTiming timing_;
   int64_t brokers_digest_ = 0;
+  std::vector<Incarnation> successors_;
   Detector detector_;
+  Reachability reachability_;
+  MonoTime next_ping_round_;
+  ZookeeperProbe zookeeper_;
+  bool has_reports_ = false, lacks_zookeeper_ = false;
   BusyNotices busy_notices_{context_};
   std::map<Incarnation, std::unique_ptr<Link>> links_;
   std::vector<Detector::Loss> losses_;

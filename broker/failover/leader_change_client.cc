@@ -4,14 +4,16 @@
 #include <utility>
 #include <vector>
 
+#include "broker/peers/peer_router.h"
 #include "broker/replica/leader_change.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/prepare_leader_change.h"
 
 namespace quokka {
 
-LeaderChangeClient::LeaderChangeClient(const NodeContext& context)
-    : client_(context.broker_client("leader-change", kCatchUpTimeMax + Duration::millis(500))) {}
+LeaderChangeClient::LeaderChangeClient(NodeContext& context)
+    : client_(context.loop(), context.services().get<PeerRouter>().inter_broker(), context.view(),
+              context.link_settings("leader-change", kCatchUpTimeMax + Duration::millis(500))) {}
 
 void LeaderChangeClient::prepare(const PartitionsByLeader& planned, Task done) {
   const auto gathering = Gathering::begin(client_.loop(), std::move(done));

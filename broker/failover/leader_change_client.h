@@ -11,7 +11,7 @@ namespace quokka {
 // owns it and calls it on the coordination loop.
 class LeaderChangeClient {
  public:
-  explicit LeaderChangeClient(const NodeContext& context);
+  explicit LeaderChangeClient(NodeContext& context);
 
   // `done` runs once all leaders have responded or timed out, never within the call.
   void prepare(const PartitionsByLeader& planned, Task done);

@@ -66,6 +66,50 @@ std::optional<ReplicaTable::RoleChange> follower_role(const Partition& replica,
                                   topic.created};
 }
 
+void unload_coordinators(Services& services, const TopicPartition& name, LeaderEpoch epoch) {
+  tell_coordinators_of_stop(services.get<GroupCoordinator>(),
+                            services.get<TransactionCoordinator>(), name.topic, name.partition,
+                            epoch);
+  tell_coordinators_of_stop(services.get<ShareCoordinator>(), name.topic, name.partition, epoch);
+}
+
+// This runs in the queue of control requests. A peer that follows an older controller may know
+// leader epochs that a restore of ZooKeeper has undone.
+void adopt_leaders(Services& services, const PartitionLeaders& leaders) {
+  auto& holder = services.get<ViewHolder>();
+  const ClusterViewPtr view = holder.get();
+  ClusterUpdate update{view->controller(), view->controller_epoch(), {}, {}, true};
+  size_t ended = 0;
+  for (const HeartbeatLeader& each : leaders) {
+    const TopicView* topic = view->topic(each.topic_id);
+    const PartitionView* known = topic != nullptr ? topic->partition(each.partition) : nullptr;
+    if (known == nullptr || each.leader.value < 0 || each.leader_epoch <= known->leader_epoch ||
+        each.controller_epoch < view->controller_epoch())
+      continue;
+    const PartitionPtr replica = services.get<ReplicaTable>().find(topic->name, each.partition);
+    if (replica && replica->topic_id() == each.topic_id && replica->state().is_leader &&
+        replica->control().step_down(each.leader, each.leader_epoch)) {
+      unload_coordinators(services, replica->name(), each.leader_epoch);
+      ++ended;
+    }
+    PartitionView newer = *known;
+    newer.leader = each.leader;
+    newer.leader_epoch = each.leader_epoch;
+    // The rest of the state is unknown. A controller on this broker ignores a state without an ISR.
+    newer.isr.clear();
+    newer.eligibility = {};
+    if (update.topics.empty() || update.topics.back().id != topic->id)
+      update.topics.push_back({topic->name, topic->id, {}});
+    update.topics.back().partitions.push_back(std::move(newer));
+  }
+  if (!update.topics.empty()) holder.apply(update);
+  if (ended > 0)
+    log_warn(
+        "Stopped leading {} partitions: this broker has lost ZooKeeper, and another broker "
+        "knows their new leaders",
+        ended);
+}
+
 // This runs in the queue of control requests.
 void end_leaderships(Services& services, const StoredTopic& topic, Incarnation self) {
   auto& replicas = services.get<ReplicaTable>();
@@ -81,11 +125,7 @@ void end_leaderships(Services& services, const StoredTopic& topic, Incarnation s
     if (!(has_led || role) || !replica->control().step_down(state.leader, state.leader_epoch))
       continue;
     if (has_led) ++ended;
-    tell_coordinators_of_stop(services.get<GroupCoordinator>(),
-                              services.get<TransactionCoordinator>(), topic.name, index,
-                              state.leader_epoch);
-    tell_coordinators_of_stop(services.get<ShareCoordinator>(), topic.name, index,
-                              state.leader_epoch);
+    unload_coordinators(services, replica->name(), state.leader_epoch);
     if (role) replicas.become({*role});
     const PartitionView* known = view->partition(topic.name, index);
     if (known == nullptr || known->leader_epoch >= state.leader_epoch) continue;
@@ -127,6 +167,13 @@ void ReplacedLeaders::set_suspected(bool is_suspected) {
           if (watched_.emplace(path, tp).second) read(path, tp);
         }
       });
+}
+
+void ReplacedLeaders::on_leaders(PartitionLeaders leaders) {
+  if (context_.is_stopping()) return;
+  Services& services = context_.services();
+  services.get<ControlRequests>().run(
+      [&services, leaders = std::move(leaders)] { adopt_leaders(services, leaders); });
 }
 
 void ReplacedLeaders::forget_all() {

@@ -1,10 +1,11 @@
-// Lets a leader that the controller cannot reach learn from ZooKeeper that it has been replaced.
+// Lets a leader that the controller cannot reach learn that it has been replaced.
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
 
+#include "broker/peers/leader_news.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/session/zookeeper_session.h"
 
@@ -25,6 +26,8 @@ class ReplacedLeaders final : public ZookeeperListener {
 
   // Call it regularly, so that a new leadership is watched too.
   void set_suspected(bool is_suspected);
+  // Applies the leaders that a peer has sent, because this broker has lost ZooKeeper.
+  void on_leaders(PartitionLeaders leaders);
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;

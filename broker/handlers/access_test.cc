@@ -358,7 +358,8 @@ class AclLadder {
 
   LogCapture log_;
   RunnerCluster cluster_;
-  HeartbeatResponder heartbeats_{{[](BrokerId) {}, [](BrokerId, BrokerEpoch) {}}};
+  const ViewHolder no_view_;
+  HeartbeatResponder heartbeats_{no_view_, {[](BrokerId) {}, [](BrokerId, BrokerEpoch) {}}};
   BrokerForTest broker_;
   TopicId topic_id_;
   std::set<std::string> seen_;

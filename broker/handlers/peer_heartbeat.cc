@@ -19,11 +19,11 @@ void handle(CallPtr call, Decoded<PeerHeartbeatRequest> decoded, const BrokerIde
   const Duration wait = Duration::millis(decoded.request.wait_ms);
   if (const BrokerId busy = decoded.request.busy_broker_id; busy.value >= 0) {
     responder.on_busy_notice(busy);
-  } else {
+  } else if (!decoded.request.is_distant) {
     replicas.ack_hold().on_heartbeat_interval(wait);
     replicas.ack_hold().on_heartbeat(call->loop().now());
   }
-  responder.respond_after(wait, std::move(call));
+  responder.respond_to(decoded.request, std::move(call));
 }
 
 }  // namespace

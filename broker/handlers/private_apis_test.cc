@@ -32,7 +32,8 @@ class PrivateApisTest : public ::testing::Test {
   LogCapture log_;
   RunnerCluster cluster_;
   std::vector<BrokerId> busy_;
-  HeartbeatResponder responder_{{[this](BrokerId id) { busy_.push_back(id); }, nullptr}};
+  const ViewHolder no_view_;
+  HeartbeatResponder responder_{no_view_, {[this](BrokerId id) { busy_.push_back(id); }, nullptr}};
   std::unique_ptr<BrokerForTest> broker_;
 };
 

@@ -390,7 +390,8 @@ TEST_F(TopicHandlersTest, ProducerIds) {
 
 TEST_F(TopicHandlersTest, WhatBrokersAskOfTheController) {
   std::vector<std::pair<BrokerId, BrokerEpoch>> stopping;
-  HeartbeatResponder heartbeats({nullptr, [&](BrokerId id, BrokerEpoch epoch) { stopping.emplace_back(id, epoch); }});
+  const ViewHolder no_view;
+  HeartbeatResponder heartbeats(no_view, {nullptr, [&](BrokerId id, BrokerEpoch epoch) { stopping.emplace_back(id, epoch); }});
   for (const int32_t id : {1, 2}) brokers_[id]->services->provide(heartbeats);
   ControlledShutdownRequest leaving;
   leaving.broker_id = BrokerId(2);

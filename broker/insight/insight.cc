@@ -54,7 +54,9 @@ std::vector<BrokerId> Insight::brokers_to_ask() const {
   const auto known = accused();
   const ClusterViewPtr view = view_.get();
   for (const BrokerView& each : view->brokers())
-    if (each.id != self_ && !known->is_unreachable(each.id)) others.push_back(each.id);
+    if (each.id != self_ && !known->is_unreachable(each.id) &&
+        !known->cuts.contains({self_, each.id}))
+      others.push_back(each.id);
   return others;
 }
 

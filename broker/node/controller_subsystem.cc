@@ -2,6 +2,7 @@
 
 #include "broker/config/protocol_version.h"
 #include "broker/config/topic_configs.h"
+#include "broker/peers/peer_router.h"
 #include "broker/replica/replica_table.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/text_parts.h"
@@ -58,7 +59,8 @@ RunnerDefaults runner_defaults(const Configuration& configuration, ReplicaTable&
 ControllerSubsystem::ControllerSubsystem(NodeContext& context)
     : context_(context),
       metrics_(context.metrics()),
-      peers_(context.loop(), context.streams(), context.control_plane_streams(),
+      peers_(context.loop(), context.services().get<PeerRouter>().inter_broker(),
+             context.services().get<PeerRouter>().control_plane(),
              controller_peer_settings(context)),
       runner_(runner_config(context.config(), context.topic_configs()),
               runner_defaults(context.configuration(), context.services().get<ReplicaTable>()),

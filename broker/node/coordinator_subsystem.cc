@@ -8,6 +8,7 @@
 #include "broker/control/coordinator_events.h"
 #include "broker/log/log_directories.h"
 #include "broker/peers/controller_channel.h"
+#include "broker/peers/peer_router.h"
 #include "broker/recovery/pending_deletions.h"
 #include "broker/replica/restore_guard.h"
 #include "coord/registration/producer_id_block.h"
@@ -138,7 +139,8 @@ CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
                topic_znode_reader(context.services().get<ZookeeperSession>(), context.loop()),
                share_ports(context, end_offsets_),
                context.services().get<LogDirectories>().deletion_hold()}),
-      marker_sender_(context.loop(), context.streams(), context.view(), marker_settings(context)),
+      marker_sender_(context.loop(), context.services().get<PeerRouter>().inter_broker(),
+                     context.view(), marker_settings(context)),
       transactions_(transaction_settings(context.config()),
                     {add_shard_loops(context.ports().loops, shard_loops_),
                      context.pool(),
@@ -147,7 +149,8 @@ CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
                      {producer_ids_, marker_sender_},
                      context.services().get<LogDirectories>().deletion_hold()}),
       verifier_(verifier_settings(context),
-                {context.loop(), context.streams(), context.view(), transactions_}) {
+                {context.loop(), context.services().get<PeerRouter>().inter_broker(),
+                 context.view(), transactions_}) {
   context.services().provide(groups_, transactions_, verifier_, producer_ids_);
 }
 

@@ -3,6 +3,7 @@
 
 #include "broker/balance/balance_subsystem.h"
 #include "broker/failover/failover_subsystem.h"
+#include "broker/failover/relay_subsystem.h"
 #include "broker/group/diagnosis/group_diagnosis.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/insight/insight.h"
@@ -64,6 +65,7 @@ Node::~Node() = default;
 // These subsystems are created when the broker id, the dynamic configs and the logs are known. A
 // new feature adds its line here, below the subsystems whose parts it uses.
 void Node::add_serving_subsystems() {
+  subsystems_->add<RelaySubsystem>();
   subsystems_->add<ReplicationSubsystem>();
   controller_ = &subsystems_->add<ControllerSubsystem>();
   subsystems_->add<BalanceSubsystem>();

@@ -5,6 +5,7 @@
 
 #include "broker/config/protocol_version.h"
 #include "broker/node/shutdown_takers.h"
+#include "broker/peers/peer_router.h"
 #include "broker/replica/leader_change.h"
 #include "broker/replica/replica_control.h"
 #include "protocol/base/log.h"
@@ -69,8 +70,8 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
                          context.services().get<ZookeeperSession>(), context.broker_epoch(),
                          context.services().get<RestoreGuard>()}),
       throttles_(context.configuration().get()->config, context.self(), context.topic_configs()),
-      controller_channel_(context.loop(), context.streams(), context.view(),
-                          controller_link(context)),
+      controller_channel_(context.loop(), context.services().get<PeerRouter>().inter_broker(),
+                          context.view(), controller_link(context)),
       isr_proposer_(
           context.self(), context.broker_epoch(), context.loop(), controller_channel_,
           context.services().get<ZookeeperSession>(), context.services().get<RestoreGuard>(),
@@ -87,9 +88,10 @@ ReplicationSubsystem::ReplicationSubsystem(NodeContext& context)
       partition_metrics_(replicas_, context.services().get<LogDirectories>().logs()),
       lag_check_(Duration::millis(context.config().replica_lag_time_max_ms / 2)) {
   if (const auto link = context.on_control_plane(controller_link(context)))
-    controller_channel_.use_control_plane(context.control_plane_streams(), *link);
+    controller_channel_.use_control_plane(context.services().get<PeerRouter>().control_plane(),
+                                          *link);
   context.services().provide(replicas_, throttles_, throttles_.leader(), control_requests_,
-                             controller_channel_, epoch_requester_);
+                             controller_channel_, epoch_requester_, fetchers_);
   context.metrics().collect([this](MetricSink& sink) {
     throttles_.collect(sink, context_.loop().now());
     replicas_.collect(sink);

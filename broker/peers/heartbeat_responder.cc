@@ -9,7 +9,19 @@
 
 namespace quokka {
 
-void HeartbeatResponder::respond_after(Duration wait, CallPtr call) {
+void HeartbeatResponder::set_state(bool lacks_zookeeper, std::vector<BrokerId> lost_peers) {
+  const MutexLock lock(mutex_);
+  lacks_zookeeper_ = lacks_zookeeper;
+  lost_peers_ = std::move(lost_peers);
+}
+
+void HeartbeatResponder::respond_to(const PeerHeartbeatRequest& request, CallPtr call) {
+  if (request.has_reports) has_reports_ = true;
+  if (!request.leaders.empty())
+    listeners_.on_leaders({request.leaders.begin(), request.leaders.end()});
+  const Duration wait = Duration::millis(request.wait_ms);
+  const BrokerId sender = request.leaders_wanted_by;
+  const int64_t revision = request.leaders_revision;
   Loop& loop = call->loop();
   uint64_t number = 0;
   bool is_stopping = false;
@@ -19,21 +31,37 @@ void HeartbeatResponder::respond_after(Duration wait, CallPtr call) {
     is_stopping = is_stopping_;
     waiting_.emplace(number, std::move(call));
   }
-  if (is_stopping || wait.us <= 0) return respond(number);
+  if (is_stopping || wait.us <= 0) return respond(number, sender, revision);
   // All witnesses get their responses at the same instants.
   loop.call_at(next_multiple(loop.now(), std::min(wait, kWaitMax)),
-               [this, number] { respond(number); });
+               [this, number, sender, revision] { respond(number, sender, revision); });
 }
 
-void HeartbeatResponder::respond(uint64_t number) {
+void HeartbeatResponder::respond(uint64_t number, BrokerId leaders_wanted_by,
+                                 int64_t leaders_revision) {
   CallPtr call;
-  PeerHeartbeatResponse response;
+  PeerHeartbeatResponse response{.has_relay = true};
+  std::vector<BrokerId> lost_peers;
   {
     const MutexLock lock(mutex_);
     if (auto found = waiting_.extract(number)) call = std::move(found.mapped());
     response.is_stopping = is_stopping_;
+    response.lacks_zookeeper = lacks_zookeeper_;
+    if (lacks_zookeeper_) lost_peers = lost_peers_;
   }
-  if (call) reply(std::move(call), response);
+  if (!call) return;
+  PartitionLeaders leaders;
+  if (leaders_wanted_by.value >= 0) {
+    const ClusterViewPtr view = view_.get();
+    const auto revision = static_cast<int64_t>(view->revision());
+    if (revision != leaders_revision && may_have_been_replaced(*view, leaders_wanted_by)) {
+      leaders = leaders_for(*view, leaders_wanted_by);
+      response.leaders_revision = revision;
+    }
+  }
+  response.leaders = leaders;
+  response.lost_peers = lost_peers;
+  reply(std::move(call), response);
 }
 
 void HeartbeatResponder::announce_stop() {

@@ -1,11 +1,13 @@
 // Responds to the PeerHeartbeat requests of this broker's witnesses.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <utility>
 
+#include "broker/peers/leader_news.h"
 #include "broker/request/call.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/mutex.h"
@@ -24,9 +26,12 @@ class HeartbeatResponder {
   struct Listeners {
     std::function<void(BrokerId)> on_busy;  // see BusyNotices
     std::function<void(BrokerId, BrokerEpoch)> on_controlled_shutdown;
+    std::function<void(PartitionLeaders)> on_leaders{};
   };
 
-  explicit HeartbeatResponder(Listeners listeners) : listeners_(std::move(listeners)) {}
+  // The view must outlive this object.
+  HeartbeatResponder(const ViewHolder& view, Listeners listeners)
+      : view_(view), listeners_(std::move(listeners)) {}
 
   void on_busy_notice(BrokerId sender) const { listeners_.on_busy(sender); }
   // The controller calls it after broker `id` has completed its controlled shutdown. A busy
@@ -35,16 +40,25 @@ class HeartbeatResponder {
     listeners_.on_controlled_shutdown(id, epoch);
   }
   // On the call's loop.
-  void respond_after(Duration wait, CallPtr call) EXCLUDES(mutex_);
+  void respond_to(const PeerHeartbeatRequest& request, CallPtr call) EXCLUDES(mutex_);
+  // Any thread. Responses report this until the next call.
+  void set_state(bool lacks_zookeeper, std::vector<BrokerId> lost_peers) EXCLUDES(mutex_);
+  // Any thread. Returns whether a request has had has_reports since the last call.
+  bool take_has_reports() { return has_reports_.exchange(false); }
   // Any thread. Responds at once with is_stopping, so that the witnesses do not report the shutdown
   // as a failure.
   void announce_stop() EXCLUDES(mutex_);
 
  private:
-  void respond(uint64_t number) EXCLUDES(mutex_);
+  void respond(uint64_t number, BrokerId leaders_wanted_by, int64_t leaders_revision)
+      EXCLUDES(mutex_);
 
+  const ViewHolder& view_;
   const Listeners listeners_;
+  std::atomic<bool> has_reports_{false};
   Mutex mutex_;
+  bool lacks_zookeeper_ GUARDED_BY(mutex_) = false;
+  std::vector<BrokerId> lost_peers_ GUARDED_BY(mutex_);
   std::map<uint64_t, CallPtr> waiting_ GUARDED_BY(mutex_);
   uint64_t last_number_ GUARDED_BY(mutex_) = 0;
   bool is_stopping_ GUARDED_BY(mutex_) = false;

@@ -85,6 +85,11 @@ class ReplicaFetchers::Fetcher {
     changed_.clear();
   }
   void on_resized() { wake(); }
+  void reconnect() {
+    has_link_failed_ = false;
+    link_.drop("connecting again, because the broker responds again");
+    wake();
+  }
 
   // Any thread. Successful fetch responses a second.
   double response_rate(MonoTime now) EXCLUDES(rate_mutex_) {
@@ -752,6 +757,12 @@ void ReplicaFetchers::resize(int32_t fetchers_per_source) {
     for (const auto& [key, fetcher] : fetchers_) all.push_back(fetcher.get());
   }
   for (Fetcher* fetcher : all) fetcher->post([fetcher] { fetcher->on_resized(); });
+}
+
+void ReplicaFetchers::reconnect(BrokerId source) {
+  MutexLock lock(mutex_);
+  for (const auto& [key, each] : fetchers_)
+    if (std::get<BrokerId>(key) == source && !stopped_) each->post([fetcher = each.get()] { fetcher->reconnect(); });
 }
 
 void ReplicaFetchers::collect(MetricSink& sink, MonoTime now) {

@@ -58,6 +58,8 @@ class ReplicaFetchers final : public Fetchers {
   // Changes num.replica.fetchers. Any thread. Each fetcher passes on the partitions that are another's now, once its request under way is answered: a
   // partition is always fetched by one of them.
   void resize(int32_t fetchers_per_source);
+  // Any thread. Call it when `source` responds again after a cut, because TCP may back off for long on the old connections.
+  void reconnect(BrokerId source);
   // Which of so many fetchers copies the partition.
   static size_t fetcher_of(const TopicPartition& partition, int32_t fetchers_per_source);
   // Once. Follows nothing any more and appends nothing once `stopped` runs, on a thread of one of the loops or the caller's.

@@ -32,10 +32,12 @@ class LeaderEpochRequester;
 class LogDirectories;
 class Loop;
 class PartitionRates;
+class PeerRouter;
 class Pool;
 class ProducerIds;
 class QueueInspector;
 class Refusals;
+class ReplicaFetchers;
 class ReplicaTable;
 class ReplicationThrottle;
 class ReplicationThrottles;
@@ -121,7 +123,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // replication and the controller
                                      ReplicaTable, ReplicationThrottle, ReplicationThrottles,
                                      ControlRequests, ControllerChannel, ControllerRunner,
-                                     LeaderEpochRequester, HeartbeatResponder,
+                                     LeaderEpochRequester, HeartbeatResponder, PeerRouter, ReplicaFetchers,
                                      // coordinators
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
                                      ProducerIds,

@@ -17,7 +17,15 @@ std::vector<EndangeredPartition> endangered_by_stop(const ClusterView& view, Bro
         return id != broker && is_worth_asking(view, id) && !accused.unconfirmed.contains(id) &&
                accused.suspect_of(id, name) == nullptr;
       };
-      const auto left = static_cast<size_t>(std::ranges::count_if(partition.isr, stays));
+      // Only the replicas that can reach the next leader count.
+      size_t left = 0;
+      for (const BrokerId leader : partition.isr) {
+        const auto follows = [&](BrokerId id) {
+          return stays(id) && !accused.cuts.contains({id, leader});
+        };
+        if (stays(leader))
+          left = std::max(left, static_cast<size_t>(std::ranges::count_if(partition.isr, follows)));
+      }
       if (!wanted) wanted = std::max(1, min_insync_replicas(topic.name));
       // Leaders cap min.insync.replicas at the number of replicas.
       const auto replicas = static_cast<int32_t>(partition.replicas.size());

@@ -19,6 +19,7 @@ struct AccusedBrokers {
   std::map<BrokerId, Suspect> suspects{};
   bool are_too_many = false;         // if true, the controller moves the work of no suspect
   std::set<BrokerId> unconfirmed{};  // only one witness has lost contact with each of these
+  Cuts cuts{};
 
   // Returns nullptr unless a suspicion covers the broker's replica of the partition.
   const Suspect* suspect_of(BrokerId id, const TopicPartition& partition) const;

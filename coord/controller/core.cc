@@ -215,12 +215,17 @@ Effects ControllerCore::on(const SuspicionsChanged& event) {
   // replace one that is still suspected.
   std::set<BrokerId> suspects;
   for (const auto& [id, suspect] : event.suspicions.suspects) suspects.insert(id);
+  for (const Cut& cut : event.suspicions.cuts) suspects.insert(cut.to);
+  const bool have_cuts_changed = picture_.suspicions.cuts != event.suspicions.cuts;
   picture_.suspicions = event.suspicions;
-  if (!has_news) return next();
-  outbox_.live_brokers_changed();
+  if (!has_news && !have_cuts_changed) return next();
+  if (has_news) outbox_.live_brokers_changed();
   if (suspects.empty()) return next();
   for (const TopicPartition& tp : picture_.partitions_on(suspects)) {
-    if (!suspected_.has_suspect_in_sync(tp) || picture_.is_unreadable(tp)) continue;
+    const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
+    if (!state || picture_.is_unreadable(tp)) continue;
+    if (!suspected_.has_suspect_in_sync(tp) && !maintenance_.substitute_leader(tp, *state))
+      continue;
     mark(tp);
     // The replicas report their current min.insync.replicas in the LeaderAndIsr responses. It may
     // be lower than the controller's estimate, and then allow the suspect to leave the ISR.

@@ -207,7 +207,7 @@ class ControllerCore {
   RemovedReplicas removed_replicas_{picture_, outbox_};
   TopicDeletions deletions_{picture_, outbox_, removed_replicas_};
   OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_, eligible_};
-  Maintenance maintenance_{picture_, full_disks_};
+  Maintenance maintenance_{picture_, full_disks_, {}, &eligible_};
   RequestedElections elections_{picture_, inquiries_, maintenance_};
   MonoTime next_imbalance_check_;
   size_t unclean_leader_elections_ = 0;

@@ -381,8 +381,9 @@ bool ControllerCore::can_metadata_wait(const Proposal& proposal) const {
   if (!before || after.leader != before->leader) return false;
   if (proposal.cause == Cause::reassignment) return true;
   if (after.isr == before->isr) return false;
-  return std::ranges::all_of(difference(before->isr, after.isr),
-                             [&](BrokerId id) { return picture_.is_suspected(id, proposal.tp); });
+  return std::ranges::all_of(difference(before->isr, after.isr), [&](BrokerId id) {
+    return picture_.is_impaired(id, proposal.tp, after.leader);
+  });
 }
 
 void ControllerCore::on_state_written(const Proposal& proposal) {
@@ -409,12 +410,17 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   if (proposal.cause != Cause::alter_partition)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
-  // An AlterPartition that adds only suspects causes no shrink. A Kafka leader would add them back
-  // after each shrink, without end.
+  // An AlterPartition that adds only suspects causes no shrink, unless they replace a worse member.
+  // A Kafka leader would add them back after each shrink, without end.
+  const auto can_fetch = [&](BrokerId id) {
+    return picture_.can_fetch(id, proposal.tp, proposal.state.leader);
+  };
   const bool can_shrink =
       proposal.cause != Cause::alter_partition ||
-      std::ranges::any_of(difference(proposal.state.isr, isr_before),
-                          [&](BrokerId id) { return !picture_.is_suspected(id, proposal.tp); });
+      std::ranges::any_of(difference(proposal.state.isr, isr_before), [&](BrokerId id) {
+        return !picture_.is_impaired(id, proposal.tp, proposal.state.leader) ||
+               (can_fetch(id) && !std::ranges::all_of(isr_before, can_fetch));
+      });
   if ((can_shrink && !suspected_.leaving(proposal.tp, proposal.state).empty()) ||
       maintenance_.substitute_leader(proposal.tp, proposal.state))
     mark(proposal.tp);

@@ -25,6 +25,16 @@ Replicas Maintenance::without_store(const TopicPartition& tp, BrokerId leader,
   return avoided;
 }
 
+int64_t Maintenance::missing_followers(const TopicPartition& tp, BrokerId leader,
+                                       const Replicas& replicas) const {
+  if (picture_.suspicions.cuts.empty() || eligible_ == nullptr) return 0;
+  const int64_t needed = eligible_->estimated_minimum(tp.topic, picture_.partition(tp)->assignment);
+  const auto can_fetch = [&](BrokerId id) {
+    return picture_.is_online(id, tp) && picture_.can_fetch(id, tp, leader);
+  };
+  return std::max<int64_t>(0, needed - std::ranges::count_if(replicas, can_fetch));
+}
+
 std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
                                                        const LeaderAndIsr& state,
                                                        bool is_requested) const {
@@ -34,16 +44,21 @@ std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
     const std::optional<LeaderAndIsr>& current = picture_.partition(tp)->state;
     return !current || current->leader != id;
   };
-  const bool may_yield = !full.empty() || brokers_.contains(state.leader) ||
-                         store_reports_.has_any(tp) || picture_.is_suspected(state.leader, tp) ||
-                         is_on_probation(state.leader);
+  const bool may_yield =
+      !full.empty() || brokers_.contains(state.leader) || store_reports_.has_any(tp) ||
+      picture_.is_suspected(state.leader, tp) || is_on_probation(state.leader) ||
+      (state.leader.value >= 0 && missing_followers(tp, state.leader, state.isr) > 0);
   if (!may_yield || state.recovering) return std::nullopt;
   Replicas candidates = intersection(picture_.partition(tp)->assignment.replicas, state.isr);
   std::erase_if(candidates, [&](BrokerId id) { return !picture_.is_online(id, tp); });
   const Replicas avoided = without_store(tp, state.leader, candidates);
+  // Replicas outside the ISR count too, because they join it under a leader that they can reach.
+  const Replicas& replicas = picture_.partition(tp)->assignment.replicas;
   const auto handicap = [&](BrokerId id) {
-    return std::tuple(picture_.is_suspected(id, tp), level_of(full, id), contains(avoided, id),
-                      brokers_.contains(id), is_on_probation(id));
+    return std::tuple(picture_.seems_dead(id, tp), missing_followers(tp, id, replicas),
+                      missing_followers(tp, id, state.isr), picture_.is_suspected(id, tp),
+                      level_of(full, id), contains(avoided, id), brokers_.contains(id),
+                      is_on_probation(id));
   };
   std::optional<BrokerId> best;
   for (BrokerId id : candidates)
@@ -55,6 +70,10 @@ std::optional<std::string> Maintenance::why_avoided(const TopicPartition& tp, Br
                                                     BrokerId other) const {
   if (picture_.is_suspected(broker, tp) && !picture_.is_suspected(other, tp))
     return picture_.suspect(broker)->cause;
+  if (const auto& state = picture_.partition(tp)->state; state && other.value >= 0)
+    for (const BrokerId id : state->isr)
+      if (picture_.is_cut(id, broker))
+        return "cannot be reached by broker " + std::to_string(id.value);
   const FullReplicas& full = full_disks_.of(tp);
   if (level_of(full, broker) > level_of(full, other)) return "has a full log directory";
   if (store_reports_.of(tp, broker) > std::max(store_reports_.of(tp, other), StoreAccess::usable))

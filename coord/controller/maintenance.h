@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "coord/controller/eligible_replicas.h"
 #include "coord/controller/full_disks.h"
 #include "coord/controller/picture.h"
 #include "coord/controller/store_reports.h"
@@ -18,9 +19,13 @@ namespace quokka {
 
 class Maintenance {
  public:
-  // The references must outlive this object.
-  Maintenance(const Picture& picture, const FullDisks& full_disks, std::set<BrokerId> brokers = {})
-      : picture_(picture), full_disks_(full_disks), brokers_(std::move(brokers)) {}
+  // The references must outlive this object. Without `eligible`, it ignores network cuts.
+  Maintenance(const Picture& picture, const FullDisks& full_disks, std::set<BrokerId> brokers,
+              const EligibleReplicas* eligible = nullptr)
+      : picture_(picture),
+        full_disks_(full_disks),
+        eligible_(eligible),
+        brokers_(std::move(brokers)) {}
 
   const std::set<BrokerId>& brokers() const { return brokers_; }
   void set_brokers(std::set<BrokerId> brokers) { brokers_ = std::move(brokers); }
@@ -30,21 +35,25 @@ class Maintenance {
   std::optional<std::string> why_avoided(const TopicPartition& tp, BrokerId broker,
                                          BrokerId other) const;
   // Returns the best replica that is online and in the ISR of `state`, if it is better than the
-  // leader. The criteria are, from the most important: suspicion, free space (a leader without it
-  // rejects records), access to the object store, maintenance and probation. Probation is ignored
-  // for the current leader, and if `is_requested` is true. The partition must exist.
+  // leader. The criteria are, from the most important: suspicion and cuts, free space (a leader
+  // without it rejects records), access to the object store, maintenance and probation. Probation
+  // is ignored for the current leader, and if `is_requested` is true. The partition must exist.
   std::optional<BrokerId> substitute_leader(const TopicPartition& tp, const LeaderAndIsr& state,
                                             bool is_requested = false) const;
   // Gives a proposed state its substitute leader, if there is one, in a new leader epoch.
   void replace_leader(const TopicPartition& tp, LeaderAndIsr& proposed, bool is_requested) const;
 
  private:
+  // Returns how many more of `replicas` would have to reach `leader` for writes with acks=all.
+  int64_t missing_followers(const TopicPartition& tp, BrokerId leader,
+                            const Replicas& replicas) const;
   // Returns the candidates that must not lead because of their access to the store.
   Replicas without_store(const TopicPartition& tp, BrokerId leader,
                          const Replicas& candidates) const;
 
   const Picture& picture_;
   const FullDisks& full_disks_;
+  const EligibleReplicas* const eligible_;
   std::set<BrokerId> brokers_;
   StoreReports store_reports_;
 };

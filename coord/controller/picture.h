@@ -48,6 +48,18 @@ class Picture {
     const Suspect* found = suspect(id);
     return found != nullptr && found->covers(tp);
   }
+  // Returns true if the replica is suspected, and not merely because others cannot connect to it.
+  bool seems_dead(BrokerId id, const TopicPartition& tp) const {
+    return is_suspected(id, tp) && !suspect(id)->is_alive;
+  }
+  bool is_cut(BrokerId from, BrokerId to) const { return suspicions.cuts.contains({from, to}); }
+  bool can_fetch(BrokerId id, const TopicPartition& tp, BrokerId leader) const {
+    return !seems_dead(id, tp) && !is_cut(id, leader);
+  }
+  // Returns true if the replica should be in the ISR of `leader` only where it is needed.
+  bool is_impaired(BrokerId id, const TopicPartition& tp, BrokerId leader) const {
+    return is_suspected(id, tp) || is_cut(id, leader);
+  }
 
   const std::map<std::string, TopicPicture>& topics() const { return topics_; }
   const TopicPicture* topic(const std::string& name) const;

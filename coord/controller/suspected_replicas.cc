@@ -7,10 +7,11 @@
 namespace quokka {
 
 bool SuspectedReplicas::has_suspect_in_sync(const TopicPartition& tp) const {
-  if (picture_.suspicions.suspects.empty()) return false;
+  if (picture_.suspicions.suspects.empty() && picture_.suspicions.cuts.empty()) return false;
   const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
-  return state && std::ranges::any_of(state->isr,
-                                      [&](BrokerId id) { return picture_.is_suspected(id, tp); });
+  return state && std::ranges::any_of(state->isr, [&](BrokerId id) {
+           return picture_.is_impaired(id, tp, state->leader);
+         });
 }
 
 void SuspectedReplicas::on_log(const std::string& topic, const ReplicaLog& log) {
@@ -32,15 +33,19 @@ std::optional<int32_t> SuspectedReplicas::minimum(const TopicPartition& tp,
 }
 
 Replicas SuspectedReplicas::leaving(const TopicPartition& tp, const LeaderAndIsr& state) const {
-  if (picture_.suspicions.suspects.empty() || state.leader.value < 0 ||
-      picture_.is_suspected(state.leader, tp))
+  if ((picture_.suspicions.suspects.empty() && picture_.suspicions.cuts.empty()) ||
+      state.leader.value < 0 || picture_.seems_dead(state.leader, tp))
     return {};
   const std::optional<int32_t> needed = guard_on("W3") ? minimum(tp, state) : 1;
-  Replicas found;
-  for (const BrokerId id : state.isr)
-    if (needed && picture_.is_suspected(id, tp) &&
-        std::ssize(state.isr) - std::ssize(found) > *needed)
-      found.push_back(id);
+  if (!needed) return {};
+  Replicas found = state.isr;
+  std::erase_if(found, [&](BrokerId id) {
+    return id == state.leader || !picture_.is_impaired(id, tp, state.leader);
+  });
+  // A suspect that can still fetch is the last to leave.
+  std::ranges::stable_partition(
+      found, [&](BrokerId id) { return !picture_.can_fetch(id, tp, state.leader); });
+  while (!found.empty() && std::ssize(state.isr) - std::ssize(found) < *needed) found.pop_back();
   return found;
 }
 

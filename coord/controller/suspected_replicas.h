@@ -1,6 +1,6 @@
-// Takes the replicas of suspected brokers out of ISRs, as far as a wrong suspicion does no harm:
-// the partition keeps a leader that is not suspected, and min.insync.replicas members. Maintenance
-// moves the leaderships.
+// Takes suspects, and followers that are cut from their leader, out of ISRs, as far as a wrong
+// report does no harm: the partition keeps a leader that seems alive, and min.insync.replicas
+// members. Maintenance moves the leaderships.
 //
 // ControllerCore owns it and calls it on the coordination loop.
 #pragma once
@@ -20,7 +20,7 @@ class SuspectedReplicas {
   SuspectedReplicas(const Picture& picture, const EligibleReplicas& eligible, BrokerId controller)
       : picture_(picture), eligible_(eligible), controller_(controller) {}
 
-  // The partition must exist.
+  // A follower that is cut from its leader counts too. The partition must exist.
   bool has_suspect_in_sync(const TopicPartition& tp) const;
   // A replica has just reported its min.insync.replicas. That value is more exact than the
   // controller's estimate, but only until the next event.

@@ -33,6 +33,10 @@ class SuspectedReplicasTest : public ::testing::Test, public CoreHarness {
     for (const int32_t id : ids) suspicions.suspects[BrokerId(id)] = {BrokerEpoch(id), "is silent"};
     handle(SuspicionsChanged{suspicions});
   }
+  void cut(int32_t from, int32_t to) {
+    cuts_.insert({BrokerId(from), BrokerId(to)});
+    handle(SuspicionsChanged{{.cuts = cuts_}});
+  }
   void fail(int32_t id) {
     registered.erase(BrokerId(id));
     handle(BrokersChanged{live_brokers()});
@@ -49,6 +53,7 @@ class SuspectedReplicasTest : public ::testing::Test, public CoreHarness {
 
   const TopicPartition tp_{"t", PartitionIndex(0)};
   int32_t min_isr_ = 0;
+  Cuts cuts_;
 };
 
 TEST_F(SuspectedReplicasTest, ALeaderIsReplacedAndLeavesTheIsrInOneWrite) {
@@ -64,6 +69,33 @@ TEST_F(SuspectedReplicasTest, ALeaderIsReplacedAndLeavesTheIsrInOneWrite) {
   const MovedWorkBySuspect moved = counter.take();
   EXPECT_EQ(moved.at(BrokerId(2)).leaderships, 1u);
   EXPECT_EQ(moved.at(BrokerId(2)).isrs, 1u);
+}
+
+TEST_F(SuspectedReplicasTest, AFollowerThatCannotReachItsLeaderLeavesTheIsr) {
+  report_minimum(2);
+  cut(2, 3);
+  EXPECT_EQ(now(), "leader 2 epoch 0 isr 2,3,4");
+  cut(3, 2);
+  EXPECT_EQ(now(), "leader 2 epoch 1 isr 2,4");
+  EXPECT_EQ(state_changes.back().cause, "broker 3 cannot reach broker 2");
+  EXPECT_EQ(propose_isr({2, 4, 3}), ErrorCode::INELIGIBLE_REPLICA);
+}
+
+TEST_F(SuspectedReplicasTest, ALaterCutMovesTheLeaderToWhereARemovedFollowerCanRejoin) {
+  report_minimum(2);
+  cut(3, 2);
+  cut(2, 4);
+  cut(4, 2);
+  EXPECT_EQ(now(), "leader 4 epoch 2 isr 2,4");
+  EXPECT_EQ(propose_isr({2, 4, 3}), ErrorCode::NONE);
+  EXPECT_EQ(now(), "leader 4 epoch 3 isr 4,3");
+}
+
+TEST_F(SuspectedReplicasTest, TheLeaderMovesIfTheIsrCannotShrink) {
+  report_minimum(3);
+  cut(2, 3);
+  cut(3, 2);
+  EXPECT_EQ(now(), "leader 4 epoch 1 isr 2,3,4");
 }
 
 TEST_F(SuspectedReplicasTest, W3TheIsrKeepsMinInsyncReplicas) {

@@ -13,7 +13,16 @@ namespace {
 
 using ReportsOfBroker = std::vector<const DatedReport*>;
 
-Accusation accuse_of_lost_contact(const ReportsOfBroker& reports) {
+bool has_evidence(const ReportsOfBroker& reports, Evidence evidence) {
+  return std::ranges::any_of(reports,
+                             [&](const auto* each) { return each->report.evidence == evidence; });
+}
+
+bool responds_through_zookeeper(const ReportsOfBroker& reports) {
+  return has_evidence(reports, Evidence::cut) && !has_evidence(reports, Evidence::absent);
+}
+
+Accusation accuse_of_lost_contact(const ReportsOfBroker& reports, MonoTime now) {
   Accusation accusation;
   accusation.suspect.epoch = reports.front()->report.subject.epoch;
   accusation.since = reports.front()->since;
@@ -34,7 +43,14 @@ Accusation accuse_of_lost_contact(const ReportsOfBroker& reports) {
   }
   if (!refused.empty() && !unanswered.empty()) cause += " and ";
   if (!unanswered.empty()) cause += "does not respond to " + brokers_text(unanswered);
-  if (guard_on("W1") && witnesses.size() < kWitnessesNeeded)
+  const bool is_absent = has_evidence(reports, Evidence::absent);
+  if (is_absent && refused.empty() && !has_evidence(reports, Evidence::silence))
+    cause += " through ZooKeeper";
+  accusation.suspect.is_alive = responds_through_zookeeper(reports);
+  const bool refuses =
+      refused.size() >= kWitnessesNeeded && now - accusation.since >= kRefusalGrace;
+  accusation.is_conclusive = is_absent || (refuses && !accusation.suspect.is_alive);
+  if (guard_on("W1") && !is_absent && witnesses.size() < kWitnessesNeeded)
     accusation.outcome = Accusation::Outcome::too_few_witnesses;
   return accusation;
 }
@@ -51,7 +67,7 @@ Accusation accuse_of_hung_disk(const DatedReport& dated) {
   return accusation;
 }
 
-Accusation accuse(ReportsOfBroker reports) {
+Accusation accuse(ReportsOfBroker reports, MonoTime now) {
   // While a broker replaces the report of its disks, there are two. The later one has the greater
   // age.
   const DatedReport* disk = nullptr;
@@ -60,11 +76,13 @@ Accusation accuse(ReportsOfBroker reports) {
         (disk == nullptr || each->report.age > disk->report.age))
       disk = each;
   std::erase_if(reports, [](const auto* each) { return each->report.evidence == Evidence::disk; });
-  if (disk == nullptr) return accuse_of_lost_contact(reports);
+  if (disk == nullptr) return accuse_of_lost_contact(reports, now);
   if (!reports.empty())
-    if (Accusation lost = accuse_of_lost_contact(reports);
-        lost.outcome == Accusation::Outcome::suspected)
+    if (Accusation lost = accuse_of_lost_contact(reports, now);
+        lost.outcome == Accusation::Outcome::suspected) {
+      lost.suspect.is_alive = false;  // It cannot replicate either.
       return lost;
+    }
   return accuse_of_hung_disk(*disk);
 }
 
@@ -74,20 +92,18 @@ Accusation accuse(ReportsOfBroker reports) {
 void limit_suspects(Accusations& accusations, size_t limit) {
   size_t reported = 0, confirmed = 0;
   for (const auto& [id, each] : accusations) {
-    if (!each.suspect.is_unreachable) continue;
-    ++reported;
+    if (!each.suspect.is_unreachable || each.is_conclusive) continue;
+    if (!each.suspect.is_alive) ++reported;
     if (each.outcome == Accusation::Outcome::suspected) ++confirmed;
   }
   for (auto& [id, each] : accusations)
-    if (each.outcome == Accusation::Outcome::suspected &&
+    if (each.outcome == Accusation::Outcome::suspected && !each.is_conclusive &&
         (each.suspect.is_unreachable ? confirmed : reported) > limit)
       each.outcome = Accusation::Outcome::too_many_suspects;
 }
 
-}  // namespace
-
-Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& brokers,
-                  Incarnation self) {
+std::map<BrokerId, ReportsOfBroker> valid_reports(const std::vector<DatedReport>& reports,
+                                                  const BrokerViews& brokers, Incarnation self) {
   std::map<BrokerId, BrokerEpoch> members;
   for (const BrokerView& broker : brokers)
     if (broker.has_heartbeats) members[broker.id] = broker.registration;
@@ -99,13 +115,47 @@ Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& br
     const auto witness = members.find(dated.report.witness.id);
     if (subject == members.end() || subject->second != dated.report.subject.epoch) continue;
     if (witness != members.end() && witness->second > dated.report.witness.epoch) continue;
-    by_subject[subject->first].push_back(&dated);
+    if (dated.report.evidence != Evidence::stranded) by_subject[subject->first].push_back(&dated);
   }
+  return by_subject;
+}
 
+bool is_lost_by_whole_ring(BrokerId id, const ReportsOfBroker& reports,
+                           const BrokerViews& brokers) {
+  return std::ranges::all_of(witnesses_of(id, brokers), [&](const Incarnation& witness) {
+    return std::ranges::any_of(
+        reports, [&](const auto* each) { return each->report.witness.id == witness.id; });
+  });
+}
+
+}  // namespace
+
+Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& brokers,
+                  Incarnation self, MonoTime now) {
   Accusations accusations;
-  for (const auto& [id, about] : by_subject) accusations[id] = accuse(about);
+  for (auto& [id, about] : valid_reports(reports, brokers, self)) {
+    if (responds_through_zookeeper(about) && !is_lost_by_whole_ring(id, about, brokers))
+      std::erase_if(about,
+                    [](const auto* each) { return each->report.evidence != Evidence::disk; });
+    if (!about.empty()) accusations[id] = accuse(about, now);
+  }
   limit_suspects(accusations, suspects_max(brokers));
+  // The cuts already describe these brokers.
+  std::erase_if(accusations, [](const auto& each) {
+    return each.second.suspect.is_alive && each.second.outcome != Accusation::Outcome::suspected;
+  });
   return accusations;
+}
+
+Cuts cuts_in(const std::vector<DatedReport>& reports, const BrokerViews& brokers,
+             Incarnation self) {
+  Cuts cuts;
+  for (const auto& [id, about] : valid_reports(reports, brokers, self)) {
+    if (!responds_through_zookeeper(about)) continue;
+    for (const DatedReport* each : about)
+      if (each->report.evidence != Evidence::disk) cuts.insert({each->report.witness.id, id});
+  }
+  return cuts;
 }
 
 std::map<BrokerId, Suspect> suspects_of(const Accusations& accusations) {

@@ -45,6 +45,29 @@ TEST(AccusationsTest, MoreThanAThirdOfTheBrokersAreNotSuspected) {
   EXPECT_TRUE(suspects_of(found).empty());
 }
 
+TEST(AccusationsTest, RefusalsAndUnreadPingsHaveNoLimit) {
+  const std::vector<DatedReport> reports{report(2, 1, Evidence::refused),
+                                         report(2, 5, Evidence::refused),
+                                         report(3, 1, Evidence::absent),
+                                         report(4, 1),
+                                         report(4, 5),
+                                         report(5, 1, Evidence::stranded)};
+  EXPECT_EQ(suspects_of(judge(reports, cluster_of(5), broker(1))).size(), 1u);
+  EXPECT_EQ(
+      suspects_of(judge(reports, cluster_of(5), broker(1), MonoTime{1} + kRefusalGrace)).size(),
+      3u);
+  EXPECT_TRUE(cuts_in(reports, cluster_of(5), broker(1)).empty());
+}
+
+TEST(AccusationsTest, ABrokerBehindACutIsSuspectedOnlyIfNoWitnessReachesIt) {
+  std::vector<DatedReport> reports{report(4, 1, Evidence::cut), report(4, 2)};
+  EXPECT_TRUE(judge(reports, cluster_of(4), broker(1)).empty());
+  EXPECT_EQ(cuts_in(reports, cluster_of(4), broker(1)),
+            (Cuts{{BrokerId(1), BrokerId(4)}, {BrokerId(2), BrokerId(4)}}));
+  reports.push_back(report(4, 3));
+  EXPECT_TRUE(suspects_of(judge(reports, cluster_of(4), broker(1))).at(BrokerId(4)).is_alive);
+}
+
 TEST(AccusationsTest, HungDisksDoNotCountTowardsThatLimit) {
   const std::vector<DatedReport> reports{report(1, 1, Evidence::disk), report(2, 1), report(2, 3),
                                          report(3, 3, Evidence::disk)};

@@ -257,6 +257,18 @@ TEST(WitnessRingTest, BrokersWithoutHeartbeatsNeitherWatchNorAreWatched) {
   EXPECT_TRUE(watched_by(BrokerId(0), brokers).empty()) << "one witness is too few";
 }
 
+TEST(ProbationTest, OnlyTheBrokersThatFlapMostWait) {
+  Probation probation;
+  const MonoTime now{1'000'000};
+  for (const int32_t id : {1, 2, 3, 1, 2, 3, 2}) {
+    probation.update({{BrokerId(id), {}}}, kTiming, now);
+    probation.update({}, kTiming, now);
+  }
+  EXPECT_EQ(probation.terms(now).size(), 3u);
+  EXPECT_EQ(probation.terms(now, 1).size(), 1u);
+  EXPECT_TRUE(probation.terms(now, 1).contains(BrokerId(2)));
+}
+
 TEST(ProbationTest, TheWaitDoublesFromTheSecondSuspicionOnAndIsForgotten) {
   const InvariantChecks invariants;
   Probation probation;

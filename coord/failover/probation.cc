@@ -1,5 +1,6 @@
 #include "coord/failover/probation.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/base/backoff.h"
@@ -29,10 +30,14 @@ void Probation::update(const std::map<BrokerId, Suspect>& suspects, FailoverTimi
   });
 }
 
-std::map<BrokerId, Probation::Term> Probation::terms(MonoTime now) const {
+std::map<BrokerId, Probation::Term> Probation::terms(MonoTime now, size_t count_max) const {
   std::map<BrokerId, Term> found;
   for (const auto& [id, history] : histories_)
     if (!history.is_suspected && now < history.term.until) found.emplace(id, history.term);
+  const auto weight = [](const auto& each) {
+    return std::pair(each.second.suspicions, each.second.until);
+  };
+  while (found.size() > count_max) found.erase(std::ranges::min_element(found, {}, weight));
   return found;
 }
 

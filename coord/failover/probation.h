@@ -26,8 +26,9 @@ class Probation {
 
   // Must be called after every change of the suspects, and regularly.
   void update(const std::map<BrokerId, Suspect>& suspects, FailoverTiming timing, MonoTime now);
-  // The brokers that are not suspected any more, but still wait.
-  std::map<BrokerId, Term> terms(MonoTime now) const;
+  // The brokers that are not suspected any more, but still wait. Only the `count_max` brokers with
+  // the most suspicions do, because the leaderships would otherwise pile up on the few others.
+  std::map<BrokerId, Term> terms(MonoTime now, size_t count_max = SIZE_MAX) const;
 
   // See protocol/base/invariants.h.
   void check_invariants() const;

@@ -30,6 +30,11 @@ void ReportBoard::publish(const std::vector<FailureReport>& own) {
 }
 
 void ReportBoard::tick() {
+  // This broker evidently has ZooKeeper, and the witness may have failed since its report.
+  for (const auto& [name, dated] : listed_)
+    if (dated.report.evidence == Evidence::absent && dated.report.subject.id == self_ &&
+        session_.is_connected())
+      session_.remove(report_path(name), kAnyVersion, [](ZkOutcome) {});
   has_failed_ = false;
   advance();
 }

@@ -32,6 +32,7 @@ class ReportBoard final : public ZookeeperListener {
   // Reads the reports for the first time, and repeats what has failed. Call it regularly.
   void tick();
   std::vector<DatedReport> reports() const;
+  size_t size() const { return listed_.size(); }
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;

@@ -38,6 +38,16 @@ class ReportBoardTest : public ::testing::Test {
   ReportBoard reader_{reader_session_, loop_, BrokerId(2), [this] { ++changes_; }};
 };
 
+TEST_F(ReportBoardTest, ABrokerRefutesTheReportThatItIsAbsent) {
+  const Incarnation two{BrokerId(2), BrokerEpoch(20)};
+  const FailureReport silent{two, one_}, other{three_, one_, Evidence::absent};
+  publish({{two, one_, Evidence::absent}, silent, other});
+  writer_session_.hold();
+  reader_.tick();
+  loop_.run_ready();
+  EXPECT_EQ(seen(), (std::vector{silent, other}));
+}
+
 TEST_F(ReportBoardTest, OtherBrokersSeeReportsComeAndGo) {
   const FailureReport disk{one_, one_, Evidence::disk, Duration::seconds(5), {{"/data"}}};
   publish({lost_, disk});

@@ -9,7 +9,8 @@
 
 namespace quokka {
 
-// A broker watches this many others, and has as many witnesses, whatever the size of the cluster.
+// A broker watches this many others closely, and has as many witnesses, whatever the size of the
+// cluster.
 inline constexpr size_t kWitnesses = 3;
 // It takes this many of them to suspect a broker.
 inline constexpr size_t kWitnessesNeeded = 2;
@@ -22,7 +23,7 @@ std::vector<Incarnation> watched_by(BrokerId self, const BrokerViews& brokers);
 // Returns the brokers that watch `self`.
 std::vector<Incarnation> witnesses_of(BrokerId self, const BrokerViews& brokers);
 
-// Returns how many brokers may be suspected at a time. More failures at once are likelier to be a
+// Returns how many brokers may be suspected of mere silence at a time. More are likelier to be a
 // network partition or an overload, in which moving work does harm.
 size_t suspects_max(const BrokerViews& brokers);
 

@@ -17,16 +17,26 @@ struct Suspect {
   bool is_unreachable = true;  // false if it has only reported a disk that hangs
   // The replicas on the disk that hangs. nullopt stands for all replicas of the broker.
   std::optional<std::set<TopicPartition>> partitions{};
+  bool is_alive = false;  // It is unreachable, but responds through ZooKeeper.
 
   bool covers(const TopicPartition& tp) const { return !partitions || partitions->contains(tp); }
   bool operator==(const Suspect&) const = default;
 };
+
+// Broker `to` is alive, but does not respond on the connections that broker `from` opens.
+struct Cut {
+  BrokerId from, to;
+
+  auto operator<=>(const Cut&) const = default;
+};
+using Cuts = std::set<Cut>;
 
 struct Suspicions {
   std::map<BrokerId, Suspect> suspects{};
   // These brokers have recovered from repeated suspicions only recently. They get leaderships back
   // only on request, or if no other replica can lead.
   std::set<BrokerId> on_probation{};
+  Cuts cuts{};
 
   bool operator==(const Suspicions&) const = default;
 };

@@ -11,7 +11,8 @@
 namespace quokka {
 namespace {
 
-constexpr std::array<std::string_view, 3> kEvidenceNames{"refused", "silence", "disk"};
+constexpr std::array<std::string_view, 6> kEvidenceNames{"refused", "silence", "disk",
+                                                         "cut",     "absent",  "stranded"};
 // This is half of ZooKeeper's default limit, jute.maxbuffer.
 constexpr size_t kHungDisksBytesMax = size_t{512} << 10;
 

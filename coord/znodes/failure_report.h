@@ -28,7 +28,8 @@ struct Incarnation {
   auto operator<=>(const Incarnation&) const = default;
 };
 
-enum class Evidence : uint8_t { refused, silence, disk };
+// Release 0.4.0 ignores the kinds after `disk`. See coord/failover/reachability.h for them.
+enum class Evidence : uint8_t { refused, silence, disk, cut, absent, stranded };
 std::string_view name(Evidence evidence);
 
 struct HungDisks {

@@ -6,9 +6,10 @@
 namespace quokka::znodes {
 namespace {
 
-// These subtrees hold passwords, or data from which a password can be recovered.
-constexpr std::array<std::string_view, 4> kSecretRoots = {
-    "/config/users", "/config/brokers", "/delegation_token/tokens", "/cluster/quokka_links"};
+// These subtrees hold passwords, data from which one can be recovered, or inter-broker requests.
+constexpr std::array<std::string_view, 5> kSecretRoots = {
+    "/config/users", "/config/brokers", "/delegation_token/tokens", "/cluster/quokka_links",
+    "/cluster/quokka_relay"};
 
 }  // namespace
 

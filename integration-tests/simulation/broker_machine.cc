@@ -211,6 +211,10 @@ void BrokerMachine::disconnect_session(FakeSession::UnderWay under_way) {
   if (alive_ && alive_->session != nullptr) alive_->session->disconnect(under_way);
 }
 
+void BrokerMachine::hold_session(bool is_held) {
+  if (alive_ && alive_->session != nullptr) is_held ? alive_->session->hold() : alive_->session->release();
+}
+
 void BrokerMachine::reconnect_session() {
   if (alive_ && alive_->session != nullptr) alive_->session->reconnect();
 }

@@ -55,6 +55,8 @@ class BrokerMachine {
   void expire_session();
   void disconnect_session(FakeSession::UnderWay under_way);
   void reconnect_session();
+  // While it is held, operations get no response although the session seems connected.
+  void hold_session(bool is_held);
   void lose_zookeeper_writes(size_t count, bool performed);
 
   // The operation that comes after `operations` more of that name fails, once. Whoever looks on is not counted. With `drops` a sync that fails takes along

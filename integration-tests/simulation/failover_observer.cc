@@ -49,6 +49,9 @@ void FailoverObserver::on_report(const FakeZookeeper::Write& write) {
   if (!report) return history_.violated("The name of a report is invalid: " + write.op.path);
   ++reports_;
   witnesses_[report->subject].insert(report->witness.id);
+  // An unread ping makes ZooKeeper the second witness.
+  if (report->evidence == Evidence::absent || report->evidence == Evidence::stranded)
+    witnesses_[report->subject].insert(BrokerId());
   if (is_settled_) history_.violated("Settled: a healthy cluster creates " + write.op.path);
 }
 

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "broker/replica/replica_table.h"
+#include "integration-tests/simulation/cut_world.h"
 #include "integration-tests/simulation/quiet_cluster.h"
 #include "integration-tests/simulation/world.h"
 #include "protocol/base/log.h"
@@ -40,14 +42,15 @@ int64_t outage_ms(uint64_t seed, Role role, Failure failure) {
   const int victim = role == Role::controller ? controller : healthy % 3 + 1;
   const int partition = cluster.partition_led_by(role == Role::follower ? healthy : victim);
   EXPECT_GE(partition, 0) << "seed " << seed;
-  cluster.probe().start(partition, healthy);
+  WriteProbe& probe = cluster.add_probe();
+  probe.start(partition, healthy);
   // The seeds fail at different moments between two heartbeats.
   cluster.run_for(Duration::millis(1000 + 50 * static_cast<int64_t>(seed)));
 
   const MonoTime failed_at = cluster.now();
   fail(cluster, victim, failure);
   cluster.run_for(kFailureTime);
-  const Duration outage = cluster.probe().longest_pause_since(failed_at);
+  const Duration outage = probe.longest_pause_since(failed_at);
   EXPECT_EQ(cluster.observer().controller() != controller, role == Role::controller) << seed;
 
   cluster.network().mend_all();
@@ -94,8 +97,7 @@ TEST_F(SimulatedFailoverTest, AnUnreachableLeaderCostsThreeSeconds) {
   expect_median_outage_below(3000, Role::leader, Failure::unreachable);
 }
 
-// The isolated broker reports the others if its connections are refused. If its packets are
-// dropped, it concludes that it is cut off itself and reports none.
+// The isolated broker reports cuts, and leaves the ISRs of the other leaders.
 void expect_nobody_deposed_by_isolated_broker(int brokers, Network::Block how) {
   QuietCluster cluster(1, brokers);
   cluster.run_for(Duration::seconds(1));
@@ -108,10 +110,13 @@ void expect_nobody_deposed_by_isolated_broker(int brokers, Network::Block how) {
       cluster.network().block(cluster.broker(isolated).host(), cluster.broker(id).host(), how);
   cluster.run_for(kFailureTime);
 
-  EXPECT_EQ(cluster.observer().failover().reports() > 0, how == Network::Block::reject);
   EXPECT_EQ(cluster.observer().failover().deposed_controllers(), 0u);
   EXPECT_EQ(cluster.observer().controller(), controller);
-  EXPECT_TRUE(cluster.observer().states() == before);
+  for (const auto& [name, state] : cluster.observer().states()) {
+    EXPECT_EQ(state.leader, before.at(name).leader);
+    EXPECT_EQ(std::ranges::count(state.isr, BrokerId(isolated)) > 0,
+              state.leader.value == isolated);
+  }
   EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
 }
 
@@ -121,15 +126,92 @@ TEST_F(SimulatedFailoverTest, ABrokerThatReachesNoOtherDeposesNobody) {
       expect_nobody_deposed_by_isolated_broker(brokers, how);
 }
 
-TEST_F(SimulatedFailoverTest, HeartbeatsPerBrokerDoNotGrowWithTheCluster) {
+TEST_F(SimulatedFailoverTest, OnlyThreeWitnessesSendFrequentHeartbeats) {
   for (const int brokers : {4, 12}) {
     QuietCluster cluster(1, brokers);
     cluster.take_heartbeat_counts();
     cluster.run_for(Duration::seconds(3));
     const std::map<int, int> counts = cluster.take_heartbeat_counts();
     EXPECT_EQ(std::ssize(counts), brokers);
-    // Three witnesses send four heartbeats per second each.
-    for (const auto& [id, count] : counts) EXPECT_NEAR(count, 36, 6) << id << " of " << brokers;
+    // Three witnesses send four heartbeats per second each, and the other brokers one.
+    for (const auto& [id, count] : counts)
+      EXPECT_NEAR(count, 36 + 3 * (brokers - 4), 6) << id << " of " << brokers;
+  }
+}
+
+TEST_F(SimulatedFailoverTest, PartitionsTakeWritesWhicheverOtherLinksAreCut) {
+  CutCounts counts;
+  for (uint64_t seed = 1; seed <= 12; ++seed) {
+    const CutReport report = run_cut_seed(seed);
+    EXPECT_FALSE(report.violation)
+        << "CUTS=1, seed " << seed << ": " << report.violation.value_or("");
+    counts += report.counts;
+  }
+  EXPECT_GT(counts.promises, 40u);
+  EXPECT_GT(counts.longest_outage, Duration::seconds(1));
+}
+
+TEST_F(SimulatedFailoverTest, AMajorityThatFailsAtOnceIsReplacedQuickly) {
+  for (const Failure failure : {Failure::killed, Failure::frozen}) {
+    QuietCluster cluster(1, 7);
+    const int controller = cluster.observer().controller();
+    const int partition = cluster.partition_led_by(controller);
+    std::vector<BrokerId> survivors;
+    for (const auto& [name, state] : cluster.observer().states())
+      if (name.partition.value == partition) survivors = state.isr;
+    std::erase(survivors, BrokerId(controller));
+    WriteProbe& probe = cluster.add_probe();
+    probe.start(partition, survivors.at(0).value);
+    cluster.run_for(Duration::seconds(1));
+    const MonoTime failed_at = cluster.now();
+    for (int id = 1; id <= 7; ++id)
+      if (std::ranges::count(survivors, BrokerId(id)) == 0) fail(cluster, id, failure);
+    cluster.run_for(kFailureTime);
+    EXPECT_LE(probe.longest_pause_since(failed_at).to_millis(),
+              failure == Failure::killed ? 1000 : 4000);
+    EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
+  }
+}
+
+// The leader reaches neither ZooKeeper nor the controller, and a third broker in one direction.
+TEST_F(SimulatedFailoverTest, AReplacedLeaderLearnsItFromAnyPeer) {
+  for (const bool is_inbound : {false, true}) {
+    QuietCluster cluster(1, 3);
+    const int controller = cluster.observer().controller();
+    const int peer = controller % 3 + 1, leader = peer % 3 + 1;
+    const auto block = [&](int from, int to) {
+      cluster.network().block(cluster.broker(from).host(), cluster.broker(to).host(),
+                              Network::Block::drop);
+    };
+    // The probe asks only the old leader for metadata.
+    WriteProbe& probe = cluster.add_probe();
+    probe.start(cluster.partition_led_by(leader), leader);
+    cluster.run_for(Duration::seconds(1));
+    const MonoTime failed_at = cluster.now();
+    cluster.broker(leader).hold_session(true);
+    block(controller, leader);
+    block(leader, controller);
+    is_inbound ? block(leader, peer) : block(peer, leader);
+    cluster.run_for(Duration::seconds(6));
+    EXPECT_LE(probe.longest_pause_since(failed_at).to_millis(), 5000) << is_inbound;
+    for (const PartitionPtr& each : cluster.broker(leader).node()->replicas()->all())
+      EXPECT_FALSE(each->state().is_leader) << is_inbound;
+  }
+}
+
+TEST_F(SimulatedFailoverTest, BrokersThatLoseOnlyZookeeperKeepTheirWork) {
+  for (const int count : {1, 3}) {
+    QuietCluster cluster(1, 3);
+    WriteProbe& probe = cluster.add_probe();
+    probe.start(cluster.partition_led_by(1), 1);
+    const MonoTime failed_at = cluster.now();
+    for (int id = 1; id <= count; ++id)
+      cluster.broker(id).disconnect_session(FakeSession::UnderWay::lost);
+    cluster.run_for(kFailureTime);
+    for (int id = 1; id <= count; ++id) cluster.broker(id).reconnect_session();
+    cluster.run_for(Duration::seconds(2));
+    EXPECT_LE(probe.longest_pause_since(failed_at).to_millis(), 500);
+    EXPECT_EQ(cluster.observer().failover().reports(), 0u);
   }
 }
 

@@ -1,6 +1,6 @@
 // simulate FIRST-LAST [--trace] [--only FAULT] [--seconds N]: runs seeds in two processes, says nothing of those that hold, and sums up at the end. A seed that
 // does not hold ends it with the command that plays it again. With --links, each seed simulates two linked clusters, in one process.
-// With --restores, each seed restores ZooKeeper from a backup, also in one process.
+// With --restores, each seed restores ZooKeeper from a backup, also in one process, and with --cuts it draws graphs of network cuts.
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "integration-tests/simulation/cut_world.h"
 #include "integration-tests/simulation/link/link_world.h"
 #include "integration-tests/simulation/restore/restore_world.h"
 #include "integration-tests/simulation/world.h"
@@ -51,10 +52,11 @@ struct Options {
   bool each = false;  // a line for every seed
   bool links = false;
   bool restores = false;
+  bool cuts = false;
 };
 
 int usage() {
-  std::fputs("usage: simulate FIRST-LAST [--trace] [--each] [--only FAULT] [--seconds N]\n       simulate FIRST-LAST --links|--restores [--trace] [--each]\n", stderr);
+  std::fputs("usage: simulate FIRST-LAST [--trace] [--each] [--only FAULT] [--seconds N]\n       simulate FIRST-LAST --links|--restores|--cuts [--trace] [--each]\n", stderr);
   return 2;
 }
 
@@ -68,6 +70,8 @@ bool read_options(int argc, char** argv, Options& options) {
       options.links = true;
     } else if (word == "--restores") {
       options.restores = true;
+    } else if (word == "--cuts") {
+      options.cuts = true;
     } else if (word == "--each") {
       options.each = true;
     } else if (word == "--seconds" && i + 1 < argc) {
@@ -82,8 +86,8 @@ bool read_options(int argc, char** argv, Options& options) {
       return false;
     }
   }
-  if (options.links && options.restores) return false;
-  return !(options.links || options.restores) || (!options.run.only && options.run.disturbed == RunSettings().disturbed);
+  if (options.links + options.restores + options.cuts > 1) return false;
+  return !(options.links || options.restores || options.cuts) || (!options.run.only && options.run.disturbed == RunSettings().disturbed);
 }
 
 void run_share(const Options& options, uint64_t from, uint64_t step, int to) {
@@ -187,6 +191,7 @@ int main(int argc, char** argv) {
   if (options.links)
     return run_in_one_process(options, "LINKS", [trace](uint64_t seed) { return run_link_seed({.seed = seed, .trace = trace, .restores = seed % 7 == 0}); });
   if (options.restores) return run_in_one_process(options, "RESTORES", [trace](uint64_t seed) { return run_restore_seed({.seed = seed, .trace = trace}); });
+  if (options.cuts) return run_in_one_process(options, "CUTS", [trace](uint64_t seed) { return run_cut_seed(seed, trace); });
   int ends[2];
   if (pipe(ends) != 0) return 1;
   std::vector<pid_t> children;

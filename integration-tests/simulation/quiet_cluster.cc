@@ -61,7 +61,7 @@ void QuietCluster::await_rest() {
 }
 
 void QuietCluster::finish() {
-  probe_.finish();
+  for (WriteProbe& each : probes_) each.finish();
   run_for(Duration::seconds(1));
   await_rest();
   history_.check_promises();

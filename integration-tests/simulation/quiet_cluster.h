@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -33,7 +34,12 @@ class QuietCluster {
 
   BrokerMachine& broker(int id) { return *brokers_.at(static_cast<size_t>(id - 1)); }
   Network& network() { return network_; }
-  WriteProbe& probe() { return probe_; }
+  Agenda& agenda() { return agenda_; }
+  void violated(const std::string& text) { history_.violated(text); }
+  WriteProbe& add_probe() {
+    return probes_.emplace_back(agenda_, network_, shape_, history_,
+                                static_cast<int>(probes_.size() + 1));
+  }
   const Observer& observer() const { return observer_; }
   // Returns -1 if the broker leads no partition.
   int partition_led_by(int id) const;
@@ -56,7 +62,7 @@ class QuietCluster {
   std::vector<std::unique_ptr<BrokerMachine>> brokers_;
   Observer observer_{agenda_, zookeeper_, brokers_, history_, shape_, nullptr};
   TopicMaker topic_maker_{agenda_, network_, shape_, 90};
-  WriteProbe probe_{agenda_, network_, shape_, history_};
+  std::deque<WriteProbe> probes_;
 };
 
 }  // namespace quokka::simulation

@@ -9,12 +9,12 @@
 namespace quokka::simulation {
 namespace {
 
-constexpr Duration kProbeInterval = Duration::millis(20);
 constexpr Duration kProbeTimeout = Duration::millis(100);
 
 }  // namespace
 
-void WriteProbe::start(int partition, int healthy_broker) {
+void WriteProbe::start(int partition, int healthy_broker, Duration interval) {
+  interval_ = interval;
   partition_ = partition;
   healthy_broker_ = healthy_broker;
   loop_.post([this] { find_leader(); });
@@ -32,7 +32,7 @@ void WriteProbe::find_leader() {
         for (const auto& each : topic.partitions)
           if (each.partition_index.value == partition_ && each.leader_id.value > 0)
             return write(each.leader_id.value);
-    loop_.call_after(kProbeInterval, [this] { find_leader(); });
+    loop_.call_after(interval_, [this] { find_leader(); });
   };
   send<MetadataResponse>(connection(healthy_broker_), request, 12, std::move(on_metadata));
 }
@@ -70,7 +70,7 @@ void WriteProbe::on_written(int leader, ErrorCode error, Offset offset) {
     history_.on_acknowledged(name_of(partition_), record_id(), offset, true);
     acknowledgements_.push_back(loop_.now());
   }
-  loop_.call_after(kProbeInterval, [this, leader, error] {
+  loop_.call_after(interval_, [this, leader, error] {
     if (error == ErrorCode::NONE) return write(leader);
     connection(leader).disconnect("the next attempt must not wait for a backoff");
     find_leader();

@@ -14,11 +14,14 @@ namespace quokka::simulation {
 class WriteProbe final : public Client {
  public:
   // The references must outlive this object.
-  WriteProbe(Agenda& agenda, Network& network, const ClusterShape& shape, History& history)
-      : Client(agenda, network, shape, 1), history_(history) {}
+  WriteProbe(Agenda& agenda, Network& network, const ClusterShape& shape, History& history,
+             int number)
+      : Client(agenda, network, shape, number),
+        history_(history),
+        writes_(static_cast<uint32_t>(number) << 20) {}
   ~WriteProbe() override { loop_.stop(); }
 
-  void start(int partition, int healthy_broker);
+  void start(int partition, int healthy_broker, Duration interval = Duration::millis(20));
   void finish() { is_finished_ = true; }
   // Returns the longest time without an acknowledgement between `begin` and now.
   Duration longest_pause_since(MonoTime begin) const;
@@ -34,7 +37,8 @@ class WriteProbe final : public Client {
   History& history_;
   int partition_ = 0;
   int healthy_broker_ = 0;
-  uint32_t writes_ = 0;
+  Duration interval_;
+  uint32_t writes_;
   std::vector<uint8_t> batch_;  // of the request in flight
   std::vector<MonoTime> acknowledgements_;
   bool is_finished_ = false;

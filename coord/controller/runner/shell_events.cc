@@ -266,7 +266,7 @@ void ControllerRunner::Shell::perform(Effects effects) {
 
 // A leader that waits for long has usually lost a follower, or has failed itself. The failover must not wait behind it.
 void ControllerRunner::Shell::hurry_preparation() {
-  if (prepared_ && !suspicions_.suspects.empty()) preparation_.call_after(kHurriedPreparation, [this] { end_preparation(); });
+  if (prepared_ && !(suspicions_.suspects.empty() && suspicions_.cuts.empty())) preparation_.call_after(kHurriedPreparation, [this] { end_preparation(); });
 }
 
 void ControllerRunner::Shell::end_preparation() {

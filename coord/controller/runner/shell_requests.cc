@@ -188,7 +188,7 @@ void ControllerRunner::Shell::set_retired(std::set<BrokerId> brokers) {
 void ControllerRunner::Shell::set_suspicions(Suspicions suspicions) {
   if (suspicions == suspicions_) return;
   const bool was_unreachable = is_unreachable();
-  const bool has_news = suspicions.suspects != suspicions_.suspects;
+  const bool has_news = suspicions.suspects != suspicions_.suspects || suspicions.cuts != suspicions_.cuts;
   suspicions_ = std::move(suspicions);
   if (has_news) hurry_preparation();
   propagation_.set_suspicions(suspicions_);

@@ -41,11 +41,11 @@ struct RestorePlan {
 };
 
 bool hides_findings(const Problem& problem) {
-  return problem.kind == "broker-silent" || problem.kind == "broker-suspected" ||
-         problem.kind == "authentication-fails" || problem.kind == "zookeeper-unreachable" ||
-         problem.kind == "disk-hangs" || problem.kind == "disk-failed" ||
-         problem.kind == "restore-plan-pending" || problem.kind == "remote-store-unavailable" ||
-         problem.kind == "restore-config-unreadable";
+  return problem.kind == "broker-silent" || problem.kind == "network-cut" ||
+         problem.kind == "broker-suspected" || problem.kind == "authentication-fails" ||
+         problem.kind == "zookeeper-unreachable" || problem.kind == "disk-hangs" ||
+         problem.kind == "disk-failed" || problem.kind == "restore-plan-pending" ||
+         problem.kind == "remote-store-unavailable" || problem.kind == "restore-config-unreadable";
 }
 
 Result<RestorePlan> read_plan(BlockingClient& client, int64_t plan_id = 0) {
