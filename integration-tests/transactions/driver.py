@@ -11,6 +11,7 @@ offsets               Adds NUMBER to the transaction as the group's offset of pa
 idempotent            Only Java and KafkaJS: creates a producer without transactions.
 enqueue               Only Java: writes NUMBER without waiting. `send` does not wait for it.
 flush                 Only Java: waits for the enqueued records, and fails if one has failed.
+resume                Only Java: creates a producer that adopts the transaction of instance NUMBER.
 """
 
 import subprocess

@@ -213,6 +213,22 @@ def test_fencing(scenario: Scenario) -> None:
     scenario.transact("commit", 4)
 
 
+def test_resumed_commit(scenario: Scenario) -> None:
+    """A new producer commits without InitProducerId, as Flink does after each recovery."""
+    scenario.start()
+    scenario.transact("abort", 1)
+    scenario.run("begin send offsets", 2)
+    scenario.committed.append(2)
+    for instance in (2, 3):
+        scenario.producer = f"{scenario.name}/{instance}"
+        scenario.run("resume commit", 1)
+        scenario.check_records()
+        scenario.check_offset()
+    scenario.producer = f"{scenario.name}/4"
+    scenario.run("init")
+    scenario.transact("commit", 3)
+
+
 def freeze(pid: int) -> None:
     os.kill(pid, signal.SIGSTOP)
     # The threads go on for a moment after the signal was sent.
@@ -250,6 +266,8 @@ def list_tests(client: str, broker_count: int) -> Tests:
     if broker_count == 3:
         return {f"{client}.failover": test_failover} if client.startswith("java") else {}
     tests: Tests = {f"{client}.outcomes": test_outcomes, f"{client}.fencing": test_fencing}
+    if client.startswith("java"):
+        tests[f"{client}.resumed-commit"] = test_resumed_commit
     if client == "kafkajs":
         tests["kafkajs.stalled-offsets"] = test_stalled_offsets
         tests["kafkajs.reused-sequence"] = test_reused_sequence

@@ -1,3 +1,4 @@
+import java.lang.reflect.Field;
 import java.util.*;
 import java.util.concurrent.*;
 import org.apache.kafka.clients.consumer.*;
@@ -7,6 +8,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** The driver for Kafka's Java client. ../driver.py describes its commands. */
 public class Driver {
+  static final Map<String, Driver> drivers = new ConcurrentHashMap<>();
   static String bootstrap;
   static int timeoutMs;
 
@@ -35,12 +37,38 @@ public class Driver {
     for (var record : records) record.get();
   }
 
+  static Field field(Object owner, String name) throws Exception {
+    var field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  Object transactionManager() throws Exception {
+    return field(producer, "transactionManager").get(producer);
+  }
+
+  /** Sets the same fields as FlinkKafkaInternalProducer.resumeTransaction. */
+  void resume(Driver original) throws Exception {
+    connect(Map.of("transactional.id", name));
+    var manager = transactionManager();
+    synchronized (manager) {
+      var identity = field(manager, "producerIdAndEpoch");
+      identity.set(manager, identity.get(original.transactionManager()));
+      var state = field(manager, "currentState");
+      for (var each : state.getType().getEnumConstants()) {
+        if (each.toString().equals("IN_TRANSACTION")) state.set(manager, each);
+      }
+      field(manager, "transactionStarted").set(manager, true);
+    }
+  }
+
   synchronized void run(String command, String number) throws Exception {
     switch (command) {
       case "init" -> {
         connect(Map.of("transactional.id", name));
         producer.initTransactions();
       }
+      case "resume" -> resume(drivers.get(name + "/" + number));
       case "begin" -> producer.beginTransaction();
       case "commit" -> producer.commitTransaction();
       case "abort" -> producer.abortTransaction();
@@ -62,7 +90,6 @@ public class Driver {
     timeoutMs = Integer.parseInt(args[2]);
     var responses = System.out;
     System.setOut(System.err);  // The client logs to System.out.
-    var drivers = new HashMap<String, Driver>();
     for (var input = new Scanner(System.in); input.hasNextLine();) {
       var words = input.nextLine().split(" ");
       var driver = drivers.computeIfAbsent(words[0], Driver::new);
