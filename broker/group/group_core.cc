@@ -1,5 +1,6 @@
 #include "broker/group/group_core.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quokka {
@@ -71,6 +72,32 @@ GroupEffects GroupCore::on_time(GroupTime now) {
     rebalance_.on_due(*group, now, effects);
   }
   return effects;
+}
+
+MemberSessions GroupCore::sessions() const {
+  MemberSessions all;
+  for (const auto& [id, group] : groups_.all()) {
+    for (const auto& [member_id, member] : group.members) {
+      if (member.session_ends && !member.joining() && !member.syncing)
+        all[{id, member_id}] = *member.session_ends;
+    }
+    for (const auto& [member_id, timers] : group.timers) {
+      if (timers.session_ends) all[{id, member_id}] = *timers.session_ends;
+    }
+  }
+  return all;
+}
+
+void GroupCore::end_session_at(const GroupMemberKey& member, MonoTime end) {
+  Group* group = groups_.find(member.group);
+  if (group == nullptr) return;
+  if (group->has(member.member_id)) {
+    group->member(member.member_id).session_ends = end;
+    group->sessions_due = std::min(group->sessions_due.value_or(end), end);
+  } else if (group->timers.contains(member.member_id)) {
+    group->timers[member.member_id].session_ends = end;
+  }
+  groups_.wake_by(*group, end);
 }
 
 // --- The log

@@ -78,6 +78,10 @@ class GroupCore {
   // --- Time. on_time() is to be called at wake_at() or later.
   std::optional<MonoTime> wake_at() const { return groups_.next_wake(); }
   GroupEffects on_time(GroupTime now);
+  // Omits the members whose JoinGroup or SyncGroup is pending.
+  MemberSessions sessions() const;
+  // Does nothing if there is no such member.
+  void end_session_at(const GroupMemberKey& member, MonoTime end);
 
   // --- The log.
   // Applies a record, in the order of the log, both after an append and while loading. `transaction` is the producer whose open transaction the

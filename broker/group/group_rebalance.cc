@@ -223,6 +223,7 @@ void GroupRebalance::drop_member(Group& group, const std::string& member_id, Gro
     GroupMember& member = group.member(member_id);
     group.answer_join(member, refused_join("", ErrorCode::UNKNOWN_MEMBER_ID), effects);
     member.answer_sync(refused_sync(ErrorCode::UNKNOWN_MEMBER_ID), effects);
+    if (!member.is_new) effects.removed.push_back({group.id, member_id});
   }
   group.remove(member_id);
 }

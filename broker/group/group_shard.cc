@@ -257,6 +257,12 @@ void GroupShard::perform_and_wait(GroupEffects effects) {
 void GroupShard::perform(GroupEffects effects, Journal::Done written) {
   if (std::exchange(effects.answers_what_is_written, false)) return perform_and_wait(std::move(effects));
   for (const std::string& note : effects.notes) log_info("{}", note);
+  for (const GroupMemberKey& member : effects.removed) {
+    // The record of an empty group is among the writes below.
+    const Group* group = core_.find(member.group);
+    if (group != nullptr && !group->is(GroupState::EMPTY))
+      append_session_records(session_ledger_.on_removed(member));
+  }
   struct Outcome {
     size_t left;
     Journal::Done written;
@@ -299,6 +305,37 @@ void GroupShard::arm_timer() {
   });
 }
 
+// --- Sessions
+
+MemberSessions GroupShard::sessions() const {
+  MemberSessions all = core_.sessions();
+  for (const auto& [id, group] : shares_.groups()) {
+    for (const auto& [member_id, member] : group.members)
+      all[{id, member_id}] = member.session_ends;
+  }
+  return all;
+}
+
+// No response waits for these records. The next check makes up for a failed one, and a member whose
+// removal was lost counts as silent after the next load.
+void GroupShard::append_session_records(std::vector<JournalEntry> entries) {
+  constexpr size_t kBatchRecordsMax = 100;
+  std::vector<JournalEntry> batch;
+  for (JournalEntry& entry : entries) {
+    batch.push_back(std::move(entry));
+    if (batch.size() == kBatchRecordsMax || &entry == &entries.back())
+      journal_.append(std::exchange(batch, {}), {}, [](ErrorCode) {});
+  }
+}
+
+void GroupShard::schedule_session_check() {
+  if (!session_ledger_.needs_check()) return;
+  session_check_.call_at(loop_.now() + SessionLedger::kCheckInterval, [this] {
+    append_session_records(session_ledger_.on_check(sessions(), loop_.now()));
+    schedule_session_check();
+  });
+}
+
 // --- JournalState
 
 void GroupShard::apply(const JournalRecord& record) {
@@ -310,7 +347,7 @@ void GroupShard::apply(const JournalRecord& record) {
   Result<std::optional<StoredGroupRecord>> decoded = decode_group_record(record.key, record.value, record.headers);
   if (!decoded) {
     log_error("Ignoring a record of {}: the record at offset {} cannot be loaded: {}", partition_, record.batch_offset, decoded.error().message);
-  } else if (*decoded) {
+  } else if (*decoded && !session_ledger_.apply(**decoded, record.headers)) {
     core_.apply(**decoded, record.batch_offset, record.transaction, now());
   }
 }
@@ -321,9 +358,17 @@ void GroupShard::on_loaded() {
   perform(core_.on_loaded(now()));
   deleted_topics_.on_loaded();
   shares_.on_loaded();
+  for (const auto& [member, end] : session_ledger_.on_loaded(sessions(), loop_.now())) {
+    core_.end_session_at(member, end);
+    shares_.end_session_at(member, end);
+  }
+  arm_timer();
+  schedule_session_check();
 }
 
 void GroupShard::on_unloaded() {
+  session_check_.restart();
+  session_ledger_ = {};
   deleted_topics_.on_unloaded();
   shares_.on_unloaded();
   perform(core_.on_unloaded());

@@ -9,6 +9,7 @@
 
 #include "broker/group/deleted_topic_offsets.h"
 #include "broker/group/group_core.h"
+#include "broker/group/session_ledger.h"
 #include "broker/queues/groups/share_shard.h"
 #include "broker/group/view_topics.h"
 #include "broker/journal/journal.h"
@@ -80,6 +81,9 @@ class GroupShard final : public JournalState {
   void answer(std::vector<std::pair<GroupRequestId, JoinAnswer>> joins, std::vector<std::pair<GroupRequestId, SyncAnswer>> syncs);
   void append(const GroupWrite& write, Journal::Done done);
   void arm_timer();
+  MemberSessions sessions() const;
+  void append_session_records(std::vector<JournalEntry> entries);
+  void schedule_session_check();
 
   Loop& loop_;
   const TopicPartition partition_;
@@ -95,6 +99,8 @@ class GroupShard final : public JournalState {
   std::map<GroupRequestId, Function<void(SyncAnswer)>> syncing_;
   Scope timer_{loop_};
   std::optional<MonoTime> timer_at_;
+  SessionLedger session_ledger_;
+  Scope session_check_{loop_};
 };
 
 }  // namespace quokka

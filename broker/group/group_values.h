@@ -10,6 +10,7 @@
 
 #include "broker/group/consumer/consumer_values.h"
 #include "broker/group/consumer/group_state.h"
+#include "broker/queues/groups/member_sessions.h"
 #include "broker/queues/groups/share_values.h"
 #include "protocol/base/error_code.h"
 #include "protocol/base/ids.h"
@@ -179,6 +180,7 @@ struct GroupEffects {
   std::vector<std::string> notes;  // lines for the broker's log
   // The answers in `joins` and `syncs` are sent only when the writes are committed; without any writes, when all records applied so far are.
   bool answers_what_is_written = false;
+  std::vector<GroupMemberKey> removed{};  // classic members that a stored record may still list
 };
 
 struct OffsetCommit {

@@ -189,6 +189,13 @@ ShareHeartbeatReply ShareGroupCore::reply_to(const ShareHeartbeat& beat,
   return reply;
 }
 
+void ShareGroupCore::end_session_at(const GroupMemberKey& member, MonoTime end) {
+  const auto group = groups_.find(member.group);
+  if (group == groups_.end() || !group->second.members.contains(member.member_id)) return;
+  group->second.members.at(member.member_id).session_ends = end;
+  wake_by(member.group, group->second, end);
+}
+
 void ShareGroupCore::extend_session(const std::string& id, ShareGroup& group,
                                     ShareGroup::Member& member, MonoTime now) {
   member.session_ends = now + Duration::millis(settings_.timing_of(id).session_timeout_ms);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/queues/groups/member_sessions.h"
 #include "broker/queues/groups/share_group.h"
 #include "broker/queues/groups/share_jobs.h"
 
@@ -54,6 +55,8 @@ class ShareGroupCore {
   std::optional<MonoTime> wake_at() const;
   std::vector<std::string> take_due(MonoTime now);
   ShareGroupEffects on_due(const std::string& group, MonoTime now);
+  // Does nothing if there is no such member.
+  void end_session_at(const GroupMemberKey& member, MonoTime end);
 
   // --- The log
   void apply(const std::string& group, const ShareGroupRecord& record, MonoTime now);

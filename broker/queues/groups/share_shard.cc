@@ -295,6 +295,11 @@ void ShareGroupShard::on_loaded() {
   check_topics();
 }
 
+void ShareGroupShard::end_session_at(const GroupMemberKey& member, MonoTime end) {
+  core_.end_session_at(member, end);
+  arm_timer();
+}
+
 void ShareGroupShard::on_unloaded() {
   scope_.restart();
   is_checking_topics_ = false;

@@ -53,6 +53,8 @@ class ShareGroupShard {
 
   // Deletes the share state of topics that no longer exist.
   void check_topics();
+  // Does nothing if there is no such member.
+  void end_session_at(const GroupMemberKey& member, MonoTime end);
 
   // --- The log
   Status apply(const JournalRecord& record);

@@ -7,6 +7,7 @@
 #include <random>
 
 #include "broker/group/testing/fake_topics.h"
+#include "broker/journal/testing/memory_journal_log.h"
 #include "broker/queues/groups/share_records.h"
 #include "broker/queues/groups/state_calls.h"
 #include "broker/queues/state/testing/memory_share_state_store.h"
@@ -18,37 +19,6 @@ namespace quokka::share_shard_test {
 namespace {
 
 using Topics = std::set<std::string>;
-
-// Commits each batch at once, unless `holds` is set.
-struct Log final : JournalLog {
-  Result<Appended> append(LeaderEpoch, std::vector<uint8_t> batch, TransactionGuard,
-                          Reached committed) override {
-    if (rejects && rejects()) return Error{ErrorCode::NOT_ENOUGH_REPLICAS, "rejected"};
-    const Offset base = end;
-    patch_base_offset(batch, base);
-    end = BatchView(batch).next_offset();
-    bytes.insert(bytes.end(), batch.begin(), batch.end());
-    waiting.push_back(std::move(committed));
-    if (!holds) commit();
-    return Appended{base, end};
-  }
-  void await_high_watermark(LeaderEpoch, Offset, Reached) override {}
-  Result<Chunk> read(LeaderEpoch, std::optional<Offset>, size_t) override {
-    return Chunk{bytes, Offset(0), end, end};
-  }
-  Status delete_before(Offset) override { return {}; }
-  bool is_under_min_isr() override { return false; }
-  bool may_be_deposed() override { return false; }
-  void commit() {
-    for (Reached& each : std::exchange(waiting, {})) each(ErrorCode::NONE);
-  }
-
-  std::vector<uint8_t> bytes;
-  Offset end{0};
-  std::function<bool()> rejects;
-  bool holds = false;
-  std::vector<Reached> waiting;
-};
 
 class ShareGroupShardTest : public testing::Test,
                             private JournalState,
@@ -118,7 +88,7 @@ class ShareGroupShardTest : public testing::Test,
   LogCapture capture_{LogLevel::warn};
   ManualLoop loop_;
   FakeTopics topics_;
-  std::shared_ptr<Log> log_ = std::make_shared<Log>();
+  std::shared_ptr<MemoryJournalLog> log_ = std::make_shared<MemoryJournalLog>();
   MemoryShareStateStore store_{loop_};
   std::string group_ = "g";
   bool zookeeper_confirms_ = true;
@@ -259,7 +229,7 @@ TEST_F(ShareGroupShardTest, StateEpochsRiseAcrossDeletionFailoverAndCompaction) 
     ASSERT_EQ(delete_group(), ErrorCode::NONE);
     EXPECT_TRUE(store_.states.empty());
     if (compacts) {
-      log_ = std::make_shared<Log>();
+      log_ = std::make_shared<MemoryJournalLog>();
       loop_.advance(Duration::seconds(60));
     }
     reload();
@@ -415,7 +385,7 @@ TEST_F(ShareGroupShardTest, ARandomScheduleConvergesAndLeavesNoState) {
   for (uint32_t seed = 1; seed <= 25 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
-    log_ = std::make_shared<Log>();
+    log_ = std::make_shared<MemoryJournalLog>();
     reload();
     log_->rejects = [&random] { return random() % 10 == 0; };
     for (int step = 0; step < 120; ++step) {
