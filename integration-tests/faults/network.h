@@ -1,7 +1,4 @@
-// A network for a cluster under test: every server in a network namespace of its own, all on one bridge, and ways to break it. Needs to be root, and
-// the kernel's network namespaces, veth, bridge and nftables.
-//
-// The test itself, and so its clients, are on the bridge and are called "client".
+// A network for a cluster under test, and ways to break it. It needs root, iproute2 and nftables.
 #pragma once
 
 #include <map>
@@ -11,39 +8,69 @@
 
 namespace quokka {
 
+// Each server has a network namespace. One more, called "client", has the bridge that connects
+// them. The creating thread is in that one until it destroys the network, and the threads and
+// processes that it starts inherit it. The namespaces have no names and no link to the host, so
+// even a test that is killed leaves nothing behind.
 class Network {
  public:
-  // Why there can be none here; empty if there can. `with_bandwidth`: tbf is wanted too.
+  // The reason why this machine cannot have such a network, or an empty string.
   static std::string missing(bool with_bandwidth = false);
 
   Network();
-  ~Network();  // after the servers have ended
-  Network(const Network&) = delete;
-  Network& operator=(const Network&) = delete;
 
-  // Makes the namespace of a server at its first call.
+  // Creates the namespace of a server at the first call.
   ServerPlace place(const std::string& server);
   std::string host(const std::string& server) const;
 
-  void cut(const std::string& a, const std::string& b);  // nothing goes either way
+  // These drop packets on arrival, so the sender gets no error from its own kernel.
+  void cut(const std::string& a, const std::string& b);
   void cut_one_way(const std::string& from, const std::string& to);
-  void isolate(const std::string& server);               // from everything
-  void lose(const std::string& server, int percent);     // of the packets that reach it
-  void cap(const std::string& server, int kbit_per_s);   // of what reaches it
+  void lose(const std::string& server, int percent);
+
+  // Drops the packets of all connections that `from` has opened or will open to this port of `to`.
+  void cut_port(const std::string& from, const std::string& to, int port);
+  void isolate(const std::string& server);
+  void cap(const std::string& server, int kbit_per_s);  // of incoming traffic
   void heal();
 
-  // Packets that the rules above dropped, so that a cut which met nobody is noticed.
+  // The number of dropped packets, which shows whether a cut has met any traffic.
   int64_t dropped() const;
 
  private:
-  std::string space(const std::string& server) const { return prefix_ + server; }
-  std::string link(const std::string& server) const;  // the end on the bridge
-  void rule(const std::string& server, const std::string& chain, const std::string& words);
+  // Keeps the network namespace alive in which the calling thread is at construction.
+  class Namespace {
+   public:
+    Namespace();
+    ~Namespace();
+    Namespace(const Namespace&) = delete;
+    Namespace& operator=(const Namespace&) = delete;
 
-  const std::string prefix_;  // of the namespaces' names
-  const std::string bridge_;
-  const std::string subnet_;  // "10.77.12."
-  std::map<std::string, int> servers_;  // name -> number on the network
+    void enter() const;
+    std::string path() const;
+
+   private:
+    const int descriptor_;
+  };
+  // Keeps the calling thread in a new namespace for the lifetime of this object.
+  struct NewNamespaceScope {
+    NewNamespaceScope();
+    ~NewNamespaceScope() { previous.enter(); }
+    Namespace previous;
+  };
+  struct Machine {
+    Namespace space;
+    size_t number = 0;
+    bool is_capped = false;
+  };
+
+  void add_current_namespace(const std::string& server);
+  std::string run_in(const std::string& server, const std::string& command) const;
+  std::string bridge_port(const std::string& server) const;
+  void drop(const std::string& server, const std::string& chain, const std::string& match);
+
+  NewNamespaceScope scope_;
+  std::map<std::string, Machine> machines_;
 };
 
 }  // namespace quokka
