@@ -493,11 +493,15 @@ compare-simulations:
 
 # `make faults RUNS=10 ROWS=F1,F4` runs rows of the fault table and writes a report to build/.
 # STEADY_SECONDS is the duration of row F50, which checks that there is no false failover.
+# FAST_FAILOVER=0 runs F51 to F60 without it. MAY_SKIP=0 fails a row that this machine cannot run.
 RUNS ?= 1
 ROWS ?=
 STEADY_SECONDS ?= 60
+FAST_FAILOVER ?= 1
+MAY_SKIP ?= 1
 faults: all $(FAULT_MATRIX) $(PRELOAD_LIBRARIES)
-	QUOKKA_STEADY_SECONDS=$(STEADY_SECONDS) $(FAULT_MATRIX) build/faults.md $(RUNS) "$(ROWS)" $(SEED)
+	QUOKKA_STEADY_SECONDS=$(STEADY_SECONDS) QUOKKA_FAST_FAILOVER=$(FAST_FAILOVER) \
+	  QUOKKA_MAY_SKIP=$(MAY_SKIP) $(FAULT_MATRIX) build/faults.md $(RUNS) "$(ROWS)" $(SEED)
 
 # `make broken-guards GUARDS=H14` disables a guard of integration-tests/hazards.md and expects its
 # tests to fail. With GUARDS="--simulation H4", the simulation must detect the fault.

@@ -25,7 +25,7 @@
 #                   upgrade      a rolling upgrade from release 0.4.0, which it builds
 #                   runbook      the restore of ZooKeeper, with a minute between its steps
 #                   stores       the tiering tests on MinIO and Ceph; needs micromamba or conda
-#                   faults       the fault table; some rows need root
+#                   faults       the fault table; needs root, and fails if a row cannot run
 #   --continue    reports the results of the previous run together with those of this one.
 #   --no-install  installs no packages.
 #
@@ -78,6 +78,7 @@ if ((install)); then
       clusters) provide kafka_needs; install_seaweedfs ;;
       queues | mixed) provide kafka_needs client_needs ;;
       packages) provide packaging_needs ;;
+      faults) provide fault_needs ;;
     esac
   done
 fi
@@ -193,7 +194,7 @@ run_long_part() {
       step Ceph real-stores-test STORES=ceph
       ;;
     # The load needs an optimized harness, which is kept free of warnings only for clang.
-    faults) step "fault table" VARIANT=shipped WERROR=0 faults ;;
+    faults) step "fault table" VARIANT=shipped WERROR=0 faults MAY_SKIP=0 ;;
   esac
 }
 

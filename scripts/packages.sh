@@ -142,6 +142,14 @@ ShellCheck|has_program shellcheck|shellcheck"
 kafka_needs() { echo "Maven, for Apache Kafka's jars|has_program mvn|maven"; }
 packaging_needs() { echo "dpkg-shlibdeps|has_program dpkg-shlibdeps|dpkg-dev"; }
 
+fault_needs() {
+  echo "ip and tc|has_program tc /usr/sbin/tc|iproute2
+nft|has_program nft /usr/sbin/nft|nftables
+nsenter|has_file /usr/bin/nsenter|util-linux
+mount|has_program mount|mount
+mkfs.ext4|has_program mkfs.ext4 /usr/sbin/mkfs.ext4|e2fsprogs"
+}
+
 client_needs() {
   echo "javac|has_program javac|default-jdk-headless
 Python's venv|has_venv|python3-venv"

@@ -56,6 +56,7 @@ class Copiers::Copier final : private RdKafka::DeliveryReportCb, private RdKafka
 
   bool is_over() const { return ended_ || owner_.enough_; }
   int below(int end) { return std::uniform_int_distribution(0, end - 1)(random_); }
+  bool aborts_one_in(int count) { return !owner_.options_.is_timed && below(count) == 0; }
 
   void run() try {
     open_consumer();
@@ -71,9 +72,10 @@ class Copiers::Copier final : private RdKafka::DeliveryReportCb, private RdKafka
   }
 
   void open_consumer() {
-    consumer_ = make_group_consumer(owner_.options_.bootstrap, group,
-                                    with_debug({{"isolation.level", "read_committed"}, {"socket.timeout.ms", "5000"}, {"check.crcs", "true"},
-                                                {"max.poll.interval.ms", poll_interval_ms}}), this);
+    ClientKeys keys = owner_.options_.consumer_keys;
+    keys.insert({{"isolation.level", "read_committed"}, {"socket.timeout.ms", "5000"},
+                 {"check.crcs", "true"}, {"max.poll.interval.ms", poll_interval_ms}});
+    consumer_ = make_group_consumer(owner_.options_.bootstrap, group, with_debug(keys), this);
     if (consumer_->subscribe({owner_.options_.input}) != RdKafka::ERR_NO_ERROR) throw std::runtime_error("cannot subscribe");
   }
 
@@ -129,9 +131,9 @@ class Copiers::Copier final : private RdKafka::DeliveryReportCb, private RdKafka
       transactions_.pop_back();
       return answer;
     }
-    if (answer == Answer::done && below(8) == 0) answer = Answer::abort;  // on purpose, without offsets
+    if (answer == Answer::done && aborts_one_in(8)) answer = Answer::abort;  // without offsets
     if (answer == Answer::done) answer = send_offsets();
-    if (answer == Answer::done && below(16) == 0) answer = Answer::abort;  // on purpose, with them
+    if (answer == Answer::done && aborts_one_in(16)) answer = Answer::abort;  // with them
     if (answer == Answer::done) answer = commit();
     if (answer == Answer::done) return answer;
     is_stale_ = true;
@@ -158,7 +160,12 @@ class Copiers::Copier final : private RdKafka::DeliveryReportCb, private RdKafka
 
   Answer copy() {
     Transaction& transaction = transactions_.back();
-    while (static_cast<int>(transaction.copies.size()) < copies_max && !is_over()) {
+    const int64_t end_ns = monotonic_ns() + 200'000'000;
+    const auto has_room = [&] {
+      if (owner_.options_.is_timed) return monotonic_ns() < end_ns;
+      return std::ssize(transaction.copies) < copies_max;
+    };
+    while (has_room() && !is_over()) {
       const std::unique_ptr<RdKafka::Message> message(consumer_->consume(50));
       producer_->poll(0);
       const bool is_begun = !transaction.copies.empty();

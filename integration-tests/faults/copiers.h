@@ -23,6 +23,10 @@ struct CopiersOptions {
   int copiers = 3;
   uint32_t run = 1;
   ClientKeys producer_keys = {};  // over those of every copier
+  ClientKeys consumer_keys = {};
+  // For measuring outages: no transaction is aborted on purpose, and each takes all records that
+  // it can get in 200 ms, so that the backlog of one partition does not hold up the others.
+  bool is_timed = false;
 };
 
 class Copiers final : public SideLoad {
@@ -43,6 +47,8 @@ class Copiers final : public SideLoad {
   int64_t committed() const { return committed_; }
   int64_t fenced() const { return fenced_; }    // transactions ended by another producer with their id
   int64_t aborted_by_error() const { return aborted_by_error_; }
+  // The committed offsets of the input, by partition.
+  std::vector<int64_t> offsets() const { return {offsets_.begin(), offsets_.end()}; }
   bool wait_for_committed(int64_t more, int timeout_ms) const;
 
   int64_t achieved() const override { return committed_; }

@@ -44,6 +44,7 @@ void judge(const FaultRow& row, Scene& scene, FaultOutcome& outcome) {
   outcome.acknowledged = scene.workload().acknowledgements().count();
   outcome.unavailable_ms = scene.workload().acknowledgements().longest_gap_ms();
   outcome.words = scene.effects();
+  outcome.timings = scene.timings();
   const SideLoad* load = scene.side_load();
   if (load) outcome.words.push_back(load->str());
   std::vector<std::string> problems = scene.problems();
@@ -108,7 +109,8 @@ FaultOutcome run_fault(const FaultRow& row, uint32_t seed) {
     SceneOptions options;
     options.seed = seed;
     options.load = row.load;
-    if (row.load == Load::W3 || row.load == Load::W4 || row.load == Load::W6) prepare_for_coordinators(options);
+    if (std::set{Load::W3, Load::W4, Load::W6, Load::W7}.contains(row.load))
+      prepare_for_coordinators(options);
     if (row.load == Load::W6) options.cluster.keys.merge(QueueWorkers::broker_keys());
     if (row.load == Load::W5) prepare_for_cleaning(options);
     options.cluster.session_timeout_ms = Scene::session_timeout_ms;

@@ -23,6 +23,7 @@ struct FaultOutcome {
   FaultVerdict verdict = FaultVerdict::passed;
   std::vector<std::string> words;  // why; effects of the fault, findings, problems
   Findings findings;
+  std::vector<FaultTiming> timings;  // The caller compares their medians with the targets.
   int64_t acknowledged = 0;
   int64_t unavailable_ms = 0;  // the longest silence of a partition
 };

@@ -8,6 +8,7 @@
 #include "integration-tests/faults/group_rows.h"
 #include "integration-tests/faults/kill_rows.h"
 #include "integration-tests/faults/network_rows.h"
+#include "integration-tests/faults/outage_rows.h"
 #include "integration-tests/faults/pause_rows.h"
 #include "integration-tests/faults/proxy_rows.h"
 #include "integration-tests/faults/queue_rows.h"
@@ -32,7 +33,7 @@ std::span<const FaultRow> fault_rows() {
   static const BrokerKeys session_only = {{"quokka.failover.silence.ms", "-1"}};
   // A stall of a busy machine must not cause a leader change that is not planned.
   static const BrokerKeys tolerant = {{"quokka.failover.silence.ms", "10000"}, {"replica.lag.time.max.ms", "30000"}};
-  static const std::vector<FaultRow> rows = {
+  static const std::vector<FaultRow> rows = with_outage_rows({
       {"F0", "none", Load::W1, fault(no_fault), {}, 1000},
       {"F0", "none", Load::W2, fault(no_fault), {}, 1000},
       {"F0", "none", Load::W3, fault(no_fault), {}, 1000},
@@ -136,7 +137,7 @@ std::span<const FaultRow> fault_rows() {
       {"F48", "fast failover: a follower's disk hangs", Load::W1, suspected(Role::follower, Failure::disk_hangs), {}, SuspectedBroker::kOutageMsMax},
       {"F49", "controlled shutdowns and preferred elections lose nothing", Load::W2, fault_with(tolerant, change_leaders_as_planned), acks_one_retries},
       {"F50", "no false failover under overload, pauses, slow fsyncs, delays and restarts of ZooKeeper", Load::W1, fault_of<NoFalseFailover>()},
-  };
+  });
   return rows;
 }
 

@@ -87,6 +87,7 @@ class Readers::Member final : private RdKafka::RebalanceCb {
                        {"socket.timeout.ms", "2000"}, {"check.crcs", "true"}};
     // librdkafka looks for another coordinator when a commit has timed out: before its session ends there, or every death of a coordinator empties the group.
     if (!instance_.empty()) keys["group.instance.id"] = instance_;
+    for (const auto& [key, value] : owner_.options_.consumer_keys) keys[key] = value;
     consumer_ = make_group_consumer(owner_.options_.bootstrap, group, with_debug(keys), this, &sockets_);
     if (consumer_->subscribe({owner_.options_.topic}) != RdKafka::ERR_NO_ERROR) throw std::runtime_error("cannot subscribe");
     int64_t committed_ns = monotonic_ns();

@@ -18,6 +18,7 @@ struct ReadersOptions {
   std::string bootstrap, topic;
   int32_t partitions = 8;
   int members = 3;
+  ClientKeys consumer_keys = {};  // override the configs of the members
 };
 
 class Readers final : public SideLoad {
@@ -40,6 +41,7 @@ class Readers final : public SideLoad {
 
   int64_t assignments(int number) const;  // that this member got so far
   int64_t refused() const { return refused_; }  // commits
+  std::vector<int64_t> offsets() const;  // committed, by partition
   // Every partition is committed further than at the call.
   bool wait_for_every_partition(int timeout_ms) const;
 
@@ -54,7 +56,6 @@ class Readers final : public SideLoad {
   class Member;
 
   void advance(int32_t partition, int64_t offset);
-  std::vector<int64_t> offsets() const;
 
   const ReadersOptions options_;
   std::atomic<int64_t> commits_{0}, refused_{0}, assignments_{0};

@@ -19,6 +19,7 @@ const char* name(Load load) {
     case Load::W4: return "W4";
     case Load::W5: return "W5";
     case Load::W6: return "W6";
+    case Load::W7: return "W7";
   }
   return "?";
 }
@@ -38,6 +39,30 @@ bool can_be_read(const std::string& bootstrap, const std::string& topic, int32_t
 } catch (const std::exception&) {
   return false;
 }
+
+struct CopiersAndReaders final : SideLoad {
+  int64_t achieved() const override { return std::min(copiers->achieved(), readers->achieved()); }
+  int64_t achieved_min() const override {
+    return std::max(copiers->achieved_min(), readers->achieved_min());
+  }
+  std::string str() const override { return copiers->str() + "; " + readers->str(); }
+  std::vector<std::string> stop(const History& first) override {
+    std::vector<std::string> problems = copiers->stop(first);
+    for (const std::string& problem : readers->stop(first)) problems.push_back(problem);
+    return problems;
+  }
+  void read_files(int32_t broker, const std::string& log_directory) override {
+    copiers->read_files(broker, log_directory);
+    readers->read_files(broker, log_directory);
+  }
+  Findings judge(const History& first) const override {
+    Findings findings = copiers->judge(first);
+    findings.add(readers->judge(first));
+    return findings;
+  }
+
+  std::unique_ptr<SideLoad> copiers, readers;
+};
 
 }  // namespace
 
@@ -61,10 +86,22 @@ Scene::Scene(const SceneOptions& options)
   load.partitions = partitions;
   load.durability = options.load == Load::W2 ? Durability::leader : Durability::all;
   load.records_per_s = options.records_per_s;
+  load.producers = options.producers;
+  load.producer_keys = options.client_keys;
   load.run = options.seed;
   workload_ = std::make_unique<Workload>(load);
   if (!workload_->wait_for_every_partition(heal_timeout_ms)) throw std::runtime_error("the load does not begin: some partitions acknowledge nothing");
-  side_load_ = make_side_load();
+  side_load_ = make_side_load(options.load);
+}
+
+Copiers& Scene::copiers() {
+  const auto* both = dynamic_cast<CopiersAndReaders*>(side_load_.get());
+  return dynamic_cast<Copiers&>(both ? *both->copiers : *side_load_);
+}
+
+Readers& Scene::readers() {
+  const auto* both = dynamic_cast<CopiersAndReaders*>(side_load_.get());
+  return dynamic_cast<Readers&>(both ? *both->readers : *side_load_);
 }
 
 void Scene::make_topic(const std::string& topic, int32_t partitions_of_topic, ClientKeys keys) {
@@ -73,8 +110,8 @@ void Scene::make_topic(const std::string& topic, int32_t partitions_of_topic, Cl
   topics_[topic] = partitions_of_topic;
 }
 
-std::unique_ptr<SideLoad> Scene::make_side_load() {
-  switch (options_.load) {
+std::unique_ptr<SideLoad> Scene::make_side_load(Load load) {
+  switch (load) {
     case Load::W1:
     case Load::W2: return nullptr;
     case Load::W3: {
@@ -85,6 +122,9 @@ std::unique_ptr<SideLoad> Scene::make_side_load() {
       options.input_partitions = partitions;
       options.run = options_.seed;
       options.producer_keys = options_.copier_keys;
+      options.producer_keys.insert(options_.client_keys.begin(), options_.client_keys.end());
+      options.consumer_keys = options_.client_keys;
+      options.is_timed = options_.load == Load::W7;
       return std::make_unique<Copiers>(options);
     }
     case Load::W4: {
@@ -92,6 +132,7 @@ std::unique_ptr<SideLoad> Scene::make_side_load() {
       options.bootstrap = cluster_.bootstrap();
       options.topic = topic_;
       options.partitions = partitions;
+      options.consumer_keys = options_.client_keys;
       return std::make_unique<Readers>(options);
     }
     case Load::W5: {
@@ -102,6 +143,12 @@ std::unique_ptr<SideLoad> Scene::make_side_load() {
       return std::make_unique<Updaters>(options);
     }
     case Load::W6: return std::make_unique<QueueWorkers>(cluster_, topic_, options_.seed);
+    case Load::W7: {
+      auto both = std::make_unique<CopiersAndReaders>();
+      both->copiers = make_side_load(Load::W3);
+      both->readers = make_side_load(Load::W4);
+      return both;
+    }
   }
   return nullptr;
 }

@@ -1,4 +1,4 @@
-// What a fault acts on: a cluster of three brokers under load, and what is remembered for the verdict.
+// What a fault acts on: a cluster under load, and what is remembered for the verdict.
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@
 
 namespace quokka {
 
-// W3 to W6 are loads beside W1: W3, W4 and W6 on the topic that W1 writes.
+// W3 to W7 are loads beside W1: all but W5 on the topic that W1 writes.
 enum class Load {
   W1,  // acks=all, idempotent
   W2,  // acks=1
@@ -26,8 +26,9 @@ enum class Load {
   W4,  // W1, and a group that reads it
   W5,  // W1, and updates of keys of compacted topics
   W6,  // W1, and a share group that works through it
+  W7,  // W3 and W4 together, without deliberate aborts, which would look like outages
 };
-inline constexpr int coordinator_partitions = 5;  // of each coordinators' topic, under W3, W4 and W6
+inline constexpr int coordinator_partitions = 5;  // of each coordinators' topic
 const char* name(Load load);
 
 struct SceneOptions {
@@ -36,7 +37,16 @@ struct SceneOptions {
   ClientKeys topic_keys = {{"min.insync.replicas", "2"}};
   int records_per_s = WorkloadOptions().records_per_s;  // of each producer
   ClientKeys copier_keys = {};                          // of W3's producers
+  ClientKeys client_keys = {};                          // of the producers, copiers and readers
+  int producers = WorkloadOptions().producers;
   uint32_t seed = 1;
+};
+
+// A time that one run has measured.
+struct FaultTiming {
+  std::string name;
+  int64_t ms = 0;
+  int median_ms_max = 0;  // the target for the median of a row's runs; 0 if there is none
 };
 
 class Scene {
@@ -52,8 +62,8 @@ class Scene {
   LocalCluster& cluster() { return cluster_; }
   ClusterZnodes& znodes() { return znodes_; }
   Workload& workload() { return *workload_; }
-  Copiers& copiers() { return dynamic_cast<Copiers&>(*side_load_); }  // W3
-  Readers& readers() { return dynamic_cast<Readers&>(*side_load_); }  // W4
+  Copiers& copiers();  // W3 and W7
+  Readers& readers();  // W4 and W7
   Updaters& updaters() { return dynamic_cast<Updaters&>(*side_load_); }  // W5
   SideLoad* side_load() { return side_load_.get(); }  // null: the first load is alone
   const std::string& topic() const { return topic_; }
@@ -92,10 +102,12 @@ class Scene {
     if (!holds) problems_.push_back(words);
   }
   const std::vector<std::string>& problems() const { return problems_; }
+  void measure(FaultTiming timing) { timings_.push_back(std::move(timing)); }
+  const std::vector<FaultTiming>& timings() const { return timings_; }
 
  private:
   void make_topic(const std::string& topic, int32_t partitions_of_topic, ClientKeys keys = {});
-  std::unique_ptr<SideLoad> make_side_load();
+  std::unique_ptr<SideLoad> make_side_load(Load load);
 
   const SceneOptions options_;
   const std::string topic_ = "history";
@@ -106,6 +118,7 @@ class Scene {
   std::unique_ptr<Workload> workload_;
   std::unique_ptr<SideLoad> side_load_;
   std::vector<std::string> effects_, problems_;
+  std::vector<FaultTiming> timings_;
 };
 
 }  // namespace quokka

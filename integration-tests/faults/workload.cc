@@ -21,7 +21,8 @@ ClientKeys secured(ClientKeys keys, const WorkloadOptions& options) {
 }
 
 ClientKeys keys_of(const WorkloadOptions& options) {
-  ClientKeys keys = secured(durable_producer_keys(), options);
+  ClientKeys keys = options.producer_keys;
+  keys.merge(secured(durable_producer_keys(), options));
   if (options.durability == Durability::all) return keys;
   keys["acks"] = "1";
   keys["enable.idempotence"] = "false";

@@ -28,6 +28,7 @@ struct WorkloadOptions {
   size_t record_bytes = 100;
   uint32_t run = 1;
   ClientKeys security_keys;  // for TLS and SASL, of all clients
+  ClientKeys producer_keys = {};  // override the configs of the producers
 };
 
 // When acknowledgements of a partition came. Any thread.
@@ -40,6 +41,7 @@ class Acknowledgements {
   // The longest time in which a partition had none, since its first.
   int64_t longest_gap_ms() const { return longest_gap_ns_ / 1'000'000; }
   int64_t last_ns(int32_t partition) const { return last_ns_[static_cast<size_t>(partition)]; }
+  std::vector<int64_t> last_ns() const { return {last_ns_.begin(), last_ns_.end()}; }
 
  private:
   std::vector<std::atomic<int64_t>> last_ns_;  // by partition; 0: none yet
