@@ -74,7 +74,8 @@ bool TopicConfigs::is_throttled(ReplicaSide side, const std::string& topic, Part
 
 void TopicConfigs::set_unreadable(const std::string& topic) {
   log_error(
-      "The settings of topic {}, znode /config/topics/{}, cannot be understood. Correct the znode: until then no "
+      "The settings of topic {}, znode /config/topics/{}, cannot be understood or were not read. The previous error has the cause. "
+      "Until that is fixed, no "
       "records of the topic are deleted, and produce requests with acks=all need all replicas in sync",
       topic, topic);
   set(topic, cautious_topic_settings(), LogConfig::kUnreadable);

@@ -53,15 +53,50 @@ void ControlRequests::begin(const ControlFence& fence, Function<void(ErrorCode e
     const ErrorCode error = check_fence(fence);
     const bool is_known = fence.controller_epoch == newest_epoch_ && fence.controller == newest_controller_;
     if (error != ErrorCode::NONE || is_known) return work(error, std::move(done));
+    begin_zookeeper_wait();
     ports_.coordination.post([this, fence, work = std::move(work), done = std::move(done)]() mutable {
       ports_.session.get(
           std::string(znodes::kControllerEpoch), Watch::no,
           [this, fence, work = std::move(work), done = std::move(done)](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
-            ports_.pool.run([this, fence, outcome, data, work = std::move(work), done = std::move(done)]() mutable {
+            end_zookeeper_wait([this, fence, outcome, data, work = std::move(work), done = std::move(done)]() mutable {
               work(admit(fence, outcome, data), std::move(done));
             });
           });
     });
+  });
+}
+
+void ControlRequests::run_without_zookeeper(Task work) {
+  {
+    const MutexLock lock(urgent_mutex_);
+    urgent_.push_back(std::move(work));
+  }
+  run([this] { run_urgent_work(); });
+  during_wait_.run([this] {
+    if (waits_for_zookeeper_) run_urgent_work();
+  });
+}
+
+void ControlRequests::run_urgent_work() {
+  std::vector<Task> tasks;
+  {
+    const MutexLock lock(urgent_mutex_);
+    tasks.swap(urgent_);
+  }
+  for (Task& each : tasks) each();
+}
+
+void ControlRequests::begin_zookeeper_wait() {
+  during_wait_.run([this] {
+    waits_for_zookeeper_ = true;
+    run_urgent_work();
+  });
+}
+
+void ControlRequests::end_zookeeper_wait(Task then) {
+  during_wait_.run([this, then = std::move(then)]() mutable {
+    waits_for_zookeeper_ = false;
+    ports_.pool.run(std::move(then));
   });
 }
 

@@ -15,6 +15,7 @@
 #include "protocol/base/function.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/loop.h"
+#include "protocol/base/mutex.h"
 #include "protocol/base/serial.h"
 
 namespace quokka {
@@ -50,6 +51,12 @@ class ControlRequests {
   RestoreGuard& guard() const { return ports_.guard; }
   // Any thread. Other work on replicas, in turn with these requests.
   void run(Task work) { ports_.queue.run(std::move(work)); }
+  // Any thread. Like run(), but it also runs while a request waits for ZooKeeper, which can take longer than the session timeout.
+  void run_without_zookeeper(Task work) EXCLUDES(urgent_mutex_);
+  // `work` calls these two around a wait for ZooKeeper, and touches no replica in between. `then` runs on the pool.
+  void begin_zookeeper_wait();
+  void end_zookeeper_wait(Task then);
+  bool waits_for_zookeeper() const { return waits_for_zookeeper_; }  // Any thread.
   // Of the controller whose word was last accepted. Within `work` only.
   ControllerEpoch newest_epoch() const { return newest_epoch_; }
   // The pool on which the queue runs. Work that has waited for something else continues there.
@@ -68,10 +75,15 @@ class ControlRequests {
 
  private:
   void await_verdicts(std::vector<DirectoryHealthPtr> slow, Task then);
+  void run_urgent_work() EXCLUDES(urgent_mutex_);
   ErrorCode check_fence(const ControlFence& fence);
   ErrorCode admit(const ControlFence& fence, ZkOutcome outcome, const ZnodeData& data);
 
   const Ports ports_;
+  Serial during_wait_{ports_.pool};  // It orders urgent work with the beginning and the end of a wait.
+  std::atomic<bool> waits_for_zookeeper_{false};
+  Mutex urgent_mutex_;
+  std::vector<Task> urgent_ GUARDED_BY(urgent_mutex_);
   ControllerEpoch newest_epoch_;
   // A restored ZooKeeper can hand out the same epoch again.
   BrokerId newest_controller_;

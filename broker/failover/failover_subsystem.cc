@@ -17,9 +17,6 @@
 namespace quokka {
 namespace {
 
-// One listing must return the names of all reports, and jute.maxbuffer is 1 MB by default.
-constexpr size_t kClusterReportsMax = 12'000;
-
 const Accusation* find_suspicion(const Accusations& accusations, BrokerId id) {
   const auto found = accusations.find(id);
   if (found == accusations.end()) return nullptr;
@@ -156,10 +153,8 @@ void FailoverSubsystem::publish_reports() {
   std::erase_if(reports, [this](const FailureReport& each) { return !is_worth_reporting(each); });
   std::ranges::stable_partition(reports,
                                 [](const auto& each) { return each.evidence != Evidence::cut; });
-  // All brokers may add reports at the same time, so each takes only its share of the free room.
-  const size_t room = kClusterReportsMax - std::min(kClusterReportsMax, board_.size());
-  const size_t share = room / (context_.view().get()->brokers().size() + 1);
-  reports.resize(std::min(reports.size(), std::max(own_reports_.size() + share, kWitnesses)));
+  const size_t quota = board_.quota(context_.view().get()->brokers().size());
+  reports.resize(std::min(reports.size(), std::max(quota, kWitnesses)));
   if (const auto& hung = hung_disks_.report(); hung && witness.epoch.value >= 0)
     reports.push_back({witness, witness, Evidence::disk, hung->age, hung->disks});
   if (reports == own_reports_) return;
@@ -184,9 +179,16 @@ void FailoverSubsystem::apply_reports() {
   if (before != accusations_) log_.on_accusations(before, accusations_);
 
   Suspicions suspicions{suspects_of(accusations_)};
-  if (!reports.empty()) suspicions.cuts = cuts_in(reports, view->brokers(), self());
+  if (!reports.empty()) {
+    suspicions.cuts = cuts_in(reports, view->brokers(), self());
+    suspicions.lasting_cuts = cuts_in(reports, view->brokers(), self(), now - timing_.cut_window());
+  }
+  const auto inbound = std::ranges::count(suspicions.cuts, context_.self(), &Cut::to);
+  const bool has_new_cut =
+      inbound > std::ranges::count(suspicions.lasting_cuts, context_.self(), &Cut::to);
+  if (has_new_cut) context_.services().get<ReplicaTable>().ack_hold().on_new_cut(now);
   // A controller of release 0.4.0 takes two cuts for a failure, and cannot relay its decision.
-  const bool is_behind_cuts = std::ranges::count(suspicions.cuts, context_.self(), &Cut::to) > 1;
+  const bool is_behind_cuts = has_new_cut || inbound > 1;
   log_.on_cuts(suspicions.cuts);
   // A suspicion that the limit interrupts counts only once.
   probation_.update(accused_in(accusations_).suspects, timing_, now);

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/control/control_requests.h"
 #include "broker/peers/authentication_finding.h"
 #include "broker/peers/peer_router.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/replica/replica_table.h"
+#include "broker/subsystem/accused_holder.h"
 #include "coord/controller/runner.h"
 #include "coord/failover/witness_ring.h"
 #include "coord/relay/relay.h"
@@ -92,11 +94,8 @@ void Heartbeats::on_busy(BrokerId id) {
 // controller goes on pinging for as long as a cut lasts, and that must not slow acks=1 down.
 void Heartbeats::on_ping(BrokerId id) {
   busy_notices_.on_ping(id);
-  const MonoTime now = context_.loop().now();
-  for (const auto& [subject, link] : links_)
-    if (subject.id == id &&
-        std::exchange(link->pings_until, now + Duration{timing_.silence.us * 10}) <= now)
-      context_.services().get<ReplicaTable>().ack_hold().begin(now);
+  if (!context_.services().get<const AccusedHolder>().get()->cuts.contains({id, context_.self()}))
+    context_.services().get<ReplicaTable>().ack_hold().on_new_cut(context_.loop().now());
 }
 
 Duration Heartbeats::interval_of(const Link& link) const {
@@ -229,8 +228,12 @@ void Heartbeats::check(MonoTime planned) {
   for (const BrokerId id : to_ping) context_.services().get<PeerRouter>().relay().ping(id);
   const Duration patience{timing_.silence.us / 2};
   lacks_zookeeper_ = zookeeper_.is_silent_for(patience);
-  responder_.set_state(lacks_zookeeper_, reachability_.late_peers(timing_.silence + lag, now));
-  zookeeper_.probe(responder_.take_has_reports() ||
+  std::vector<BrokerId> lost = reachability_.late_peers(timing_.silence + lag, now);
+  // A broker that cannot take its roles holds up their partitions, as one behind a cut does.
+  const bool is_blocked = context_.services().get<ControlRequests>().waits_for_zookeeper();
+  if (is_blocked) lost.push_back(context_.self());
+  responder_.set_state(lacks_zookeeper_, std::move(lost));
+  zookeeper_.probe(responder_.take_has_reports() || is_blocked ||
                    !reachability_.late_peers(patience, now).empty());
 }
 

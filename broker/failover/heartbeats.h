@@ -57,7 +57,6 @@ class Heartbeats {
     bool lacks_zookeeper = false;
     uint64_t sent_revision = 0;  // of the leaders in a request
     int64_t received_revision = 0;
-    MonoTime pings_until;  // An earlier ping from the subject belongs to the same outage.
     std::optional<Error> last_error{};  // nullopt after a response
     Scope scope;
   };

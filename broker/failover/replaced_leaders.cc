@@ -172,7 +172,7 @@ void ReplacedLeaders::set_suspected(bool is_suspected) {
 void ReplacedLeaders::on_leaders(PartitionLeaders leaders) {
   if (context_.is_stopping()) return;
   Services& services = context_.services();
-  services.get<ControlRequests>().run(
+  services.get<ControlRequests>().run_without_zookeeper(
       [&services, leaders = std::move(leaders)] { adopt_leaders(services, leaders); });
 }
 

@@ -145,7 +145,8 @@ std::set<std::string> topics_without_replica(const Parts& parts, const LeaderAnd
 
 // On the coordination loop. `then` runs on the pool when all are read; a topic whose settings cannot be read loses nothing.
 void read_configs(const Parts& parts, const std::set<std::string>& topics, std::shared_ptr<Task> then) {
-  const auto gathering = Gathering::begin(parts.coordination, [&pool = parts.pool, then] { pool.run([then] { (*then)(); }); });
+  parts.control.begin_zookeeper_wait();
+  const auto gathering = Gathering::begin(parts.coordination, [&control = parts.control, then] { control.end_zookeeper_wait([then] { (*then)(); }); });
   for (const std::string& topic : topics) {
     parts.configs.read({znodes::ConfigType::topics, topic, std::nullopt},
                        gathering->expect<Result<znodes::ConfigMap>>([&topic_configs = parts.topic_configs, &store = parts.configs, topic](Result<znodes::ConfigMap> read) {

@@ -23,7 +23,8 @@ class HeldAcks {
 
   // Returns how long a new acks=1 request may wait for replication, as a deadline. Returns nullopt
   // if the request need not wait for the followers.
-  std::optional<MonoTime> hold_until(MonoTime now, bool is_disk_suspected);
+  std::optional<MonoTime> hold_until(MonoTime now, bool is_disk_suspected,
+                                     bool has_enough_replicas);
   // Holds `ack` until its `give_up`. If no timer is set for that time yet, `timer` is raised to it.
   void hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer);
   // Ends the holds whose time is over. Returns the time of the next timer if they were renewed.

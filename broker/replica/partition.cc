@@ -372,7 +372,7 @@ void PartitionMonitor::await_ack(Append& append, Afterwards& after) {
     // The report of a disk outlasts its hang, and can still move the leadership. Below the minimum ISR, no replication would end the wait.
     const DirectoryHealthPtr& disk = log.files().health();
     const bool is_disk_suspected = disk->hangs() || (disk->activity().is_reported && leading()->has_enough_replicas());
-    if (const auto until = held_acks_.hold_until(surroundings_.clock.now(), is_disk_suspected))
+    if (const auto until = held_acks_.hold_until(surroundings_.clock.now(), is_disk_suspected, leading()->has_enough_replicas()))
       return held_acks_.hold(take_ack(*until), after.end_holds_at);
   }
   if (is_unsynced(log) && log.local().recovery_point() < required) parked_.park_until_flushed(take_ack(append.terms.give_up));

@@ -51,6 +51,12 @@ std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
   if (!may_yield || state.recovering) return std::nullopt;
   Replicas candidates = intersection(picture_.partition(tp)->assignment.replicas, state.isr);
   std::erase_if(candidates, [&](BrokerId id) { return !picture_.is_online(id, tp); });
+  if (const std::optional<LeaderAndIsr>& current = picture_.partition(tp)->state;
+      current && picture_.is_online(current->leader, tp) &&
+      !picture_.seems_dead(current->leader, tp))
+    std::erase_if(candidates, [&](BrokerId id) {
+      return picture_.suspicions.lasting_cuts.contains({id, current->leader});
+    });
   const Replicas avoided = without_store(tp, state.leader, candidates);
   // Replicas outside the ISR count too, because they join it under a leader that they can reach.
   const Replicas& replicas = picture_.partition(tp)->assignment.replicas;
@@ -70,6 +76,7 @@ std::optional<std::string> Maintenance::why_avoided(const TopicPartition& tp, Br
                                                     BrokerId other) const {
   if (picture_.is_suspected(broker, tp) && !picture_.is_suspected(other, tp))
     return picture_.suspect(broker)->cause;
+  if (picture_.is_cut(broker, other)) return "cannot reach broker " + std::to_string(other.value);
   if (const auto& state = picture_.partition(tp)->state; state && other.value >= 0)
     for (const BrokerId id : state->isr)
       if (picture_.is_cut(id, broker))

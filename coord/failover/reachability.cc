@@ -89,7 +89,10 @@ void Reachability::on_receipt(BrokerId id, bool is_taken, MonoTime now) {
   }
   const int needed = kUnreadChecksNeeded * (peer.alive_since ? 2 : 1);
   peer.unread_checks = std::min(peer.unread_checks + 1, needed);
-  if (peer.unread_checks == needed && peer.last.has_relay)
+  if (peer.unread_checks < needed) return;
+  // A watch reports the receipt, so further pings only replace one that was withdrawn.
+  peer.next_ping = now + timing_.silence + timing_.silence;
+  if (peer.last.has_relay)
     peer.findings.emplace(*peer.if_unread, now - (peer.refusals > 0 ? peer.due : peer.heard_at));
 }
 
@@ -128,6 +131,7 @@ std::vector<BrokerId> Reachability::on_check(const Situation& situation, MonoTim
       if (peer.if_unread != each) peer.findings.erase(each);
     if (!peer.if_unread) {
       peer.unread_checks = 0;
+      peer.next_ping = now;
       continue;
     }
     // A peer that wakes up from a pause may take the ping just before it responds.
@@ -148,7 +152,8 @@ std::vector<Detector::Loss> Reachability::losses() const {
   std::vector<Detector::Loss> found;
   for (const auto& [id, peer] : peers_)
     for (const auto& [evidence, age] : peer.findings)
-      found.push_back({{id, peer.epoch}, evidence, std::max(age, Duration())});
+      if (evidence != Evidence::refused || !peer.findings.contains(Evidence::cut))
+        found.push_back({{id, peer.epoch}, evidence, std::max(age, Duration())});
   return found;
 }
 

@@ -65,6 +65,7 @@ TEST_F(ReachabilityTest, PeersAreAbsentOnlyIfThisBrokerHasZookeeper) {
   EXPECT_EQ(after(1250), "");
   EXPECT_EQ(after(250), "absent");
   deaf_ = {};
+  core_.on_receipt(kPeer, true, now_);
   EXPECT_EQ(after(250), "") << "a peer that wakes up gets time to respond";
 }
 

@@ -1,5 +1,6 @@
 #include "coord/failover/report_board.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "coord/znodes/paths.h"
@@ -8,6 +9,9 @@
 
 namespace quokka {
 namespace {
+
+// One listing must return the names of all reports, and jute.maxbuffer is 1 MB by default.
+constexpr size_t kClusterReportsMax = 12'000;
 
 std::string report_path(const std::string& name) {
   return znodes::child_path(znodes::kFailureReports, name);
@@ -43,6 +47,13 @@ std::vector<DatedReport> ReportBoard::reports() const {
   std::vector<DatedReport> found;
   for (const auto& [name, dated] : listed_) found.push_back(dated);
   return found;
+}
+
+size_t ReportBoard::quota(size_t brokers) const {
+  const auto own = std::ranges::count_if(
+      listed_, [this](const auto& each) { return each.second.report.witness.id == self_; });
+  const size_t room = kClusterReportsMax - std::min(kClusterReportsMax, listed_.size());
+  return static_cast<size_t>(own) + room / (brokers + 1);
 }
 
 void ReportBoard::on_session(SessionEvent event) {

@@ -32,7 +32,8 @@ class ReportBoard final : public ZookeeperListener {
   // Reads the reports for the first time, and repeats what has failed. Call it regularly.
   void tick();
   std::vector<DatedReport> reports() const;
-  size_t size() const { return listed_.size(); }
+  // Returns how many reports this broker may have. All `brokers` may add some at the same time.
+  size_t quota(size_t brokers) const;
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;

@@ -35,7 +35,14 @@ bool RelayOutbox::send(BrokerId to, const RelaySegment& segment) {
 void RelayOutbox::ping(BrokerId to) {
   if (!session_.is_connected()) return;
   Receiver& found = receiver(to);
-  if (found.state == State::stored) return check(found, true);
+  if (found.state == State::stored) {
+    // The receipt is a write. ZooKeeper can serve reads while writes stall, but not a transaction.
+    found.state = State::busy;
+    return session_.multi({ZkOp::check(found.path, kAnyVersion)},
+                          scope_.bind([this, &found](const MultiResult& result) {
+                            check(found, result.outcome == ZkOutcome::ok);
+                          }));
+  }
   if (found.state != State::ready || !found.packets.empty()) return;
   found.packets.emplace_back();
   advance(found);

@@ -65,8 +65,8 @@ const ClientKeys kDefaultClientTimeouts = {
     {"reconnect.backoff.ms", "100"},    {"reconnect.backoff.max.ms", "10000"},
     {"retry.backoff.ms", "100"}};
 // From docs/guides/failover.md.
-const ClientKeys kAdvisedClientTimeouts = {{"socket.timeout.ms", "3000"},
-                                           {"request.timeout.ms", "2500"},
+const ClientKeys kAdvisedClientTimeouts = {{"socket.timeout.ms", "2000"},
+                                           {"request.timeout.ms", "1500"},
                                            {"enable.sparse.connections", "false"},
                                            {"coordinator.query.interval.ms", "1000"}};
 

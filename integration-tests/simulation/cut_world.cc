@@ -125,7 +125,9 @@ class CutWorld {
       if (outage > kPromisedOutage)
         cluster_.violated(fmt::format("Availability: {} takes no write for {} ms", name.str(),
                                       outage.to_millis()));
-      if (cluster_.observer().states().at(name).leader != settled.at(name).leader)
+      // A leader that has lost only ZooKeeper serves until its session expires.
+      const BrokerId leader = settled.at(name).leader;
+      if (cluster_.observer().states().at(name).leader != leader && !failed_.contains(leader.value))
         cluster_.violated(fmt::format("Settled: the leader of {} still changes", name.str()));
     }
   }

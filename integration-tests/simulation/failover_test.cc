@@ -199,6 +199,46 @@ TEST_F(SimulatedFailoverTest, AReplacedLeaderLearnsItFromAnyPeer) {
   }
 }
 
+// The requests of a new controller wait until ZooKeeper has confirmed its epoch.
+TEST_F(SimulatedFailoverTest, ALeaderStepsDownWhileItsControlRequestsWaitForZookeeper) {
+  QuietCluster cluster(1, 5);
+  const int controller = cluster.observer().controller();
+  BrokerMachine& leader = cluster.broker(controller % 5 + 1);
+  cluster.run_for(Duration::seconds(1));
+  leader.hold_session(true);
+  cluster.broker(controller).kill();
+  cluster.run_for(kFailureTime);
+  EXPECT_EQ(cluster.partition_led_by(leader.id()), -1);
+  for (const PartitionPtr& each : leader.node()->replicas()->all())
+    EXPECT_FALSE(each->state().is_leader);
+}
+
+// The follower lacks the acks=1 records of the whole cut, and the two directions end separately.
+TEST_F(SimulatedFailoverTest, TheEndOfALongCutMovesNoLeader) {
+  QuietCluster cluster(1, 3);
+  const auto host = [&](int id) { return cluster.broker(id).host(); };
+  cluster.run_for(Duration::seconds(1));
+  for (const int from : {1, 2, 3})
+    for (const int to : {1, 2, 3})
+      if (from != to) cluster.network().block(host(from), host(to), Network::Block::drop);
+  cluster.run_for(Duration::seconds(3));
+  const auto [name, before] = *cluster.observer().states().begin();
+  const int leader = before.leader.value;
+  const MonoTime began = cluster.now();
+  WriteProbe& probe = cluster.add_probe();
+  probe.set_acks(1);
+  probe.start(name.partition.value, leader, Duration::millis(250));
+  cluster.run_for(Duration::seconds(11));
+  EXPECT_GT(probe.longest_pause_since(began), Duration::seconds(7)) << "acks=1 is held";
+  EXPECT_LT(probe.longest_pause_since(began), Duration::seconds(10));
+  for (const int to : {1, 2, 3}) cluster.network().unblock(host(leader), host(to));
+  cluster.run_for(Duration::seconds(8));
+  EXPECT_EQ(cluster.observer().states().at(name).leader, before.leader);
+  cluster.network().mend_all();
+  cluster.finish();
+  EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
+}
+
 TEST_F(SimulatedFailoverTest, BrokersThatLoseOnlyZookeeperKeepTheirWork) {
   for (const int count : {1, 3}) {
     QuietCluster cluster(1, 3);

@@ -54,7 +54,7 @@ void WriteProbe::write(int leader) {
   topics[0].name = shape_.topic;
   topics[0].partition_data = partitions;
   ProduceRequest request;
-  request.acks = -1;
+  request.acks = acks_;
   request.timeout_ms = 5000;
   request.topic_data = topics;
   auto on_response = [this, leader](Result<Answer<ProduceResponse>> answer) {

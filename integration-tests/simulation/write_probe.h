@@ -22,6 +22,8 @@ class WriteProbe final : public Client {
   ~WriteProbe() override { loop_.stop(); }
 
   void start(int partition, int healthy_broker, Duration interval = Duration::millis(20));
+  // The loss of an acknowledged record is a violation with acks=1 too.
+  void set_acks(int16_t acks) { acks_ = acks; }
   void finish() { is_finished_ = true; }
   // Returns the longest time without an acknowledgement between `begin` and now.
   Duration longest_pause_since(MonoTime begin) const;
@@ -38,6 +40,7 @@ class WriteProbe final : public Client {
   int partition_ = 0;
   int healthy_broker_ = 0;
   Duration interval_;
+  int16_t acks_ = -1;
   uint32_t writes_;
   std::vector<uint8_t> batch_;  // of the request in flight
   std::vector<MonoTime> acknowledgements_;

@@ -176,7 +176,7 @@ Result<std::string> old_offset_text(Bytes key, const std::optional<Bytes>& value
   Arena arena = Arena::for_frame(key.size() + (value ? value->size() : 0));
   const Result<OffsetCommitKey> name = read_versioned<OffsetCommitKey>(key, arena);
   if (!name) return name.error();
-  const std::string text = "[" + escape_controls(name->group) + "," + std::string(name->topic) +
+  const std::string text = "[" + escape_controls(name->group) + "," + escape_controls(name->topic) +
                            "," + std::to_string(name->partition) + "]::";
   if (!value) return text + "NULL";
   const Result<OffsetCommitValue> committed = read_versioned<OffsetCommitValue>(*value, arena);

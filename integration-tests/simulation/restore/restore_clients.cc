@@ -132,7 +132,8 @@ void RestoreAdmin::call(const std::string& what, const Request& request, int16_t
     cluster_.violated("liveness: a request does not time out");
 }
 
-void RestoreAdmin::create_topic(const std::string& topic, const Properties& configs) {
+void RestoreAdmin::create_topic(const std::string& topic, const Properties& configs,
+                                bool is_replicated) {
   std::string what = "creates " + topic;
   std::vector<CreateTopicsRequest::CreatableTopic::CreatableTopicConfig> entries;
   for (const auto& [key, value] : configs) {
@@ -142,7 +143,8 @@ void RestoreAdmin::create_topic(const std::string& topic, const Properties& conf
   std::vector<CreateTopicsRequest::CreatableTopic> topics(1);
   topics[0].name = topic;
   topics[0].num_partitions = 1;
-  topics[0].replication_factor = static_cast<int16_t>(draw().one_in(8) ? 1 : draw().between(2, 3));
+  topics[0].replication_factor =
+      static_cast<int16_t>(draw().one_in(8) && !is_replicated ? 1 : draw().between(2, 3));
   topics[0].configs = entries;
   CreateTopicsRequest request;
   request.topics = topics;

@@ -45,7 +45,8 @@ class RestoreAdmin final : public Client {
       : Client(cluster.agenda, cluster.network, cluster.shape, 90), cluster_(cluster) {}
   ~RestoreAdmin() override { loop_.stop(); }
 
-  void create_topic(const std::string& topic, const Properties& configs);
+  void create_topic(const std::string& topic, const Properties& configs,
+                    bool is_replicated = false);
   void delete_topic(const std::string& topic);
   void add_partition(const std::string& topic);
   void reassign(const TopicPartition& tp);

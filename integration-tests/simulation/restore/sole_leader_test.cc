@@ -14,7 +14,7 @@ class SoleLeaderTest : public testing::Test {
     set_log_level(LogLevel::off);
     for (const auto& each : cluster_.brokers) each->start();
     cluster_.run_for(Duration::seconds(2));
-    admin_.create_topic(tp_.topic, {{"segment.bytes", "1000000"}});
+    admin_.create_topic(tp_.topic, {{"segment.bytes", "1000000"}}, true);
     cluster_.run_for(Duration::seconds(1));
     replicas_ = cluster_.state(tp_).isr;
     ASSERT_GT(replicas_.size(), 1u);
