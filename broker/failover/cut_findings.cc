@@ -31,7 +31,7 @@ Problem cut_finding(BrokerId from, CutEffects effects) {
           std::nullopt,
           std::move(cause),
           fmt::format("Check the routes and firewalls from broker {} to the inter-broker listener "
-                      "of {}. Restarting a broker will not help.",
+                      "of {}.",
                       from.value, brokers_text(effects.unreachable))};
 }
 

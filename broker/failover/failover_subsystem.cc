@@ -179,16 +179,10 @@ void FailoverSubsystem::apply_reports() {
   if (before != accusations_) log_.on_accusations(before, accusations_);
 
   Suspicions suspicions{suspects_of(accusations_)};
-  if (!reports.empty()) {
-    suspicions.cuts = cuts_in(reports, view->brokers(), self());
-    suspicions.lasting_cuts = cuts_in(reports, view->brokers(), self(), now - timing_.cut_window());
-  }
-  const auto inbound = std::ranges::count(suspicions.cuts, context_.self(), &Cut::to);
-  const bool has_new_cut =
-      inbound > std::ranges::count(suspicions.lasting_cuts, context_.self(), &Cut::to);
-  if (has_new_cut) context_.services().get<ReplicaTable>().ack_hold().on_new_cut(now);
-  // A controller of release 0.4.0 takes two cuts for a failure, and cannot relay its decision.
-  const bool is_behind_cuts = has_new_cut || inbound > 1;
+  if (!reports.empty()) suspicions.cuts = cuts_in(reports, view->brokers(), self());
+  // Any change of the cuts, even the end of one, can elect a follower that is cut from this broker.
+  const bool is_behind_cuts = std::ranges::count(suspicions.cuts, context_.self(), &Cut::to) > 0;
+  if (is_behind_cuts) context_.services().get<ReplicaTable>().ack_hold().on_cut(now);
   log_.on_cuts(suspicions.cuts);
   // A suspicion that the limit interrupts counts only once.
   probation_.update(accused_in(accusations_).suspects, timing_, now);

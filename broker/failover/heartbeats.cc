@@ -8,7 +8,6 @@
 #include "broker/peers/peer_router.h"
 #include "broker/peers/refused_broker.h"
 #include "broker/replica/replica_table.h"
-#include "broker/subsystem/accused_holder.h"
 #include "coord/controller/runner.h"
 #include "coord/failover/witness_ring.h"
 #include "coord/relay/relay.h"
@@ -90,12 +89,10 @@ void Heartbeats::on_busy(BrokerId id) {
   reachability_.on_busy(id, context_.loop().now());
 }
 
-// The sender may be a follower behind a new cut, which is about to take over leaderships. The
-// controller goes on pinging for as long as a cut lasts, and that must not slow acks=1 down.
+// The sender may be a follower behind a new cut, which is about to take over leaderships.
 void Heartbeats::on_ping(BrokerId id) {
   busy_notices_.on_ping(id);
-  if (!context_.services().get<const AccusedHolder>().get()->cuts.contains({id, context_.self()}))
-    context_.services().get<ReplicaTable>().ack_hold().on_new_cut(context_.loop().now());
+  context_.services().get<ReplicaTable>().ack_hold().on_cut(context_.loop().now());
 }
 
 Duration Heartbeats::interval_of(const Link& link) const {

@@ -216,7 +216,10 @@ void Insight::add_from_view(const Question& question, const std::set<BrokerId>& 
     if (told.contains(partition.leader) || partition.isr.size() >= partition.replicas.size())
       return;
     std::vector<MissingReplica> missing = missing_replicas(*view, partition);
-    for (MissingReplica& each : missing) each.suspect = known->suspect_of(each.broker, name);
+    for (MissingReplica& each : missing) {
+      each.suspect = known->suspect_of(each.broker, name);
+      each.is_cut = known->cuts.contains({each.broker, partition.leader});
+    }
     found->push_back(quokka::explain(UnderReplicated{
         name, partition.leader, partition.isr.size(), 0, false, {}, std::move(missing)}));
   };

@@ -163,6 +163,7 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
         seen != nullptr && level_of(seen->full_replicas, each.id) != SpaceLevel::ample;
     missing.is_distrusted = seen != nullptr && std::ranges::count(seen->distrusted, each.id) > 0;
     missing.suspect = accused.suspect_of(each.id, partition.name());
+    missing.is_cut = accused.cuts.contains({each.id, self_});
     facts.missing.push_back(missing);
     left.push_back(each.since);
   }

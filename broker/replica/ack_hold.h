@@ -24,7 +24,7 @@ class AckHold {
     silence_us_ = silence.us;
     // A hold that began with a longer silence is shortened.
     if (until_us_ > now.us + 2 * silence.us) begin(now);
-    if (cut_until_us_ > now.us + 2 * silence.us) on_new_cut(now);
+    if (cut_until_us_ > now.us + 2 * silence.us) on_cut(now);
     session_timeout_us_ = session_timeout.us;
   }
   // A witness's heartbeat has arrived. If it comes after a gap, it begins a hold itself.
@@ -46,7 +46,7 @@ class AckHold {
   // Holds acks=1 for twice the silence.
   void begin(MonoTime now) { until_us_ = now.us + 2 * silence_us_; }
   // A follower may have been cut from this broker, and may take over. This holds only acks=1.
-  void on_new_cut(MonoTime now) { cut_until_us_ = now.us + 2 * silence_us_; }
+  void on_cut(MonoTime now) { cut_until_us_ = now.us + 2 * silence_us_; }
   MonoTime cut_hold_end() const { return {cut_until_us_}; }
 
   // Without witnesses, as with fewer than three live brokers, this broker cannot be suspected.

@@ -18,13 +18,17 @@ MonoTime rounded_after(MonoTime now, Duration wait) {
 
 }  // namespace
 
+// A cut can last for hours, and below the minimum ISR, no replication would end the wait.
+MonoTime HeldAcks::broker_hold_end(MonoTime now, bool has_enough_replicas) {
+  return std::max(broker_hold_.until(now),
+                  has_enough_replicas ? broker_hold_.cut_hold_end() : kLongAgo);
+}
+
 std::optional<MonoTime> HeldAcks::hold_until(MonoTime now, bool is_disk_suspected,
                                              bool has_enough_replicas) {
-  MonoTime until = std::max(leader_change_until_, broker_hold_.until(now));
+  MonoTime until = std::max(leader_change_until_, broker_hold_end(now, has_enough_replicas));
   // The controller is replacing this leader, and the disk may block the request that says so.
   if (is_disk_suspected) until = std::max(until, rounded_after(now, kDiskHoldTime));
-  // Below the minimum ISR, no replication would end the wait.
-  if (has_enough_replicas) until = std::max(until, broker_hold_.cut_hold_end());
   if (until <= now) return std::nullopt;
   return std::min(until, rounded_after(now, kHoldTimerMax));
 }
@@ -35,10 +39,9 @@ void HeldAcks::hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer) {
   parked_.hold(std::move(ack));
 }
 
-std::optional<MonoTime> HeldAcks::on_timer(MonoTime now, bool disk_hangs, Offset durable_end,
-                                           ReleasedRequests& released) {
-  if (const MonoTime renewed = std::max(broker_hold_.until(now), broker_hold_.cut_hold_end());
-      now < renewed) {
+std::optional<MonoTime> HeldAcks::on_timer(MonoTime now, bool disk_hangs, bool has_enough_replicas,
+                                           Offset durable_end, ReleasedRequests& released) {
+  if (const MonoTime renewed = broker_hold_end(now, has_enough_replicas); now < renewed) {
     const MonoTime next = std::min(renewed, rounded_after(now, kHoldTimerMax));
     return std::exchange(last_timer_, next) != next ? std::optional(next) : std::nullopt;
   }

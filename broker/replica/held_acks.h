@@ -28,10 +28,12 @@ class HeldAcks {
   // Holds `ack` until its `give_up`. If no timer is set for that time yet, `timer` is raised to it.
   void hold(ParkedRequests::Ack ack, std::optional<MonoTime>& timer);
   // Ends the holds whose time is over. Returns the time of the next timer if they were renewed.
-  std::optional<MonoTime> on_timer(MonoTime now, bool disk_hangs, Offset durable_end,
-                                   ReleasedRequests& released);
+  std::optional<MonoTime> on_timer(MonoTime now, bool disk_hangs, bool has_enough_replicas,
+                                   Offset durable_end, ReleasedRequests& released);
 
  private:
+  MonoTime broker_hold_end(MonoTime now, bool has_enough_replicas);
+
   static constexpr MonoTime kLongAgo{INT64_MIN};
 
   ParkedRequests& parked_;

@@ -76,7 +76,10 @@ bool Leader::is_caught_up(const Follower& follower, MonoTime now) const {
 
 // A follower that the controller has rejected may be a suspect, whose death changes nothing in ZooKeeper until its session expires. The doubt ends
 // with a fetch that comes a lag time after the rejection, so that a follower whose fetches are slow can still join.
+// Any follower can fail or be cut off just before it would join, and the controller removes only members of the ISR.
 bool Leader::may_have_died(const Follower& follower, MonoTime now) const {
+  constexpr Duration kJoiningSilenceMax = Duration::seconds(5);
+  if (now - follower.last_fetch > kJoiningSilenceMax) return true;
   if (follower.refused_until == MonoTime{} || follower.last_fetch - follower.refused_until > settings_.replica_lag_max) return false;
   return follower.last_fetch < follower.refused_until || now - follower.last_fetch > kRefusalPause;
 }

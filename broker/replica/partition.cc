@@ -403,7 +403,8 @@ void PartitionMonitor::end_holds() {
     if (leading() && !is_confirmed_)
       parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
     else
-      after.end_holds_at = held_acks_.on_timer(surroundings_.clock.now(), log.files().health()->hangs(), durable_end, after.released);
+      after.end_holds_at = held_acks_.on_timer(surroundings_.clock.now(), log.files().health()->hangs(), leading() && leading()->has_enough_replicas(),
+                                               durable_end, after.released);
   }
   perform(std::move(after));
 }

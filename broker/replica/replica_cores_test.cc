@@ -167,6 +167,15 @@ TEST(LeaderTest, ARejectedReplicaThatStopsFetchingDoesNotHoldTheHighWatermark) {
   EXPECT_EQ(leader.on_appended(Offset(13), later + Duration::seconds(2)).high_watermark, Offset(13));
 }
 
+TEST(LeaderTest, AFollowerThatIsCutOffJustBeforeItJoinsHoldsTheHighWatermarkOnlyBriefly) {
+  Leader leader = make_leader({kSelf}, 1, Offset(10), Offset(10));
+  leader.on_follower_fetch({kTwo, BrokerEpoch(5), Offset(9), Offset(0), true}, MonoTime{1});
+  ASSERT_EQ(leader.on_appended(Offset(11), MonoTime{2}).high_watermark, Offset(11));
+  ASSERT_FALSE(leader.on_follower_fetch({kTwo, BrokerEpoch(5), Offset(10), Offset(0), true}, MonoTime{3}).propose);
+  EXPECT_FALSE(leader.on_appended(Offset(12), MonoTime() + Duration::seconds(4)).high_watermark);
+  EXPECT_EQ(leader.on_appended(Offset(13), MonoTime() + Duration::seconds(6)).high_watermark, Offset(13));
+}
+
 TEST(LeaderTest, H16AReplicaOnADeadBrokerDoesNotJoin) {
   Leader leader = make_leader({kSelf}, 1, Offset(10), Offset(10));
   EXPECT_FALSE(leader.on_follower_fetch({kTwo, BrokerEpoch(), Offset(10), Offset(0), false}, MonoTime{1}).propose);

@@ -34,6 +34,9 @@ Explanation explain_replica(const MissingReplica& replica, BrokerId leader, bool
                 " is not registered in ZooKeeper: it was stopped, has crashed, or cannot reach "
                 "ZooKeeper.",
             start_or_decommission({replica.broker})};
+  if (replica.is_cut)
+    return {capitalized(who) + " cannot reach the leader, " + whom + ", over the network.",
+            "Check the routes and firewalls from " + who + " to " + whom + "."};
   if (replica.suspect != nullptr)
     return {suspicion_text(replica.broker, *replica.suspect),
             suspicion_advice(replica.broker, *replica.suspect)};
@@ -243,7 +246,7 @@ Problem explain(const UnderReplicated& facts) {
   problem.subject = facts.partition.str();
   problem.since = facts.since;
   const auto copies = [](const MissingReplica& each) {
-    return each.is_registered && each.suspect == nullptr && each.silence &&
+    return each.is_registered && each.suspect == nullptr && !each.is_cut && each.silence &&
            *each.silence < kSilentInReassignmentAfter;
   };
   const bool is_being_copied = facts.is_reassigning && std::ranges::all_of(facts.missing, copies);

@@ -26,6 +26,7 @@ struct MissingReplica {
   bool has_full_disk = false;
   const Suspect* suspect = nullptr;  // set if a suspicion covers the replica
   bool is_distrusted = false;        // see PartitionView::distrusted
+  bool is_cut = false;               // from the leader
 };
 
 // A partition that has a leader and out-of-sync replicas.

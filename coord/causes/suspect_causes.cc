@@ -25,6 +25,9 @@ std::string suspicion_text(BrokerId id, const Suspect& suspect) {
 }
 
 std::string suspicion_advice(BrokerId id, const Suspect& suspect) {
+  if (suspect.is_alive)
+    return "Check why the other brokers cannot reach the inter-broker listener of " +
+           brokers_text({id}) + ", which is running.";
   if (suspect.is_unreachable)
     return "Check that " + brokers_text({id}) +
            " is running, and that the other brokers can reach its inter-broker listener.";
@@ -36,7 +39,11 @@ std::optional<Problem> explain_suspect_in_sync(const TopicPartition& name,
                                                const PartitionView& partition,
                                                const AccusedBrokers& accused) {
   const auto is_suspect = [&](BrokerId id) { return accused.suspect_of(id, name) != nullptr; };
-  if (std::ranges::none_of(partition.isr, is_suspect)) return std::nullopt;
+  // A suspect that is alive blocks writes only through its cuts, which have their own findings.
+  const auto seems_dead = [&](BrokerId id) {
+    return is_suspect(id) && !accused.suspect_of(id, name)->is_alive;
+  };
+  if (std::ranges::none_of(partition.isr, seems_dead)) return std::nullopt;
   const bool is_leader = is_suspect(partition.leader);
   Problem problem{is_leader ? "leader-suspected" : "follower-suspected",
                   Severity::error,

@@ -79,6 +79,13 @@ TEST_F(SuspectCauses, AReplicaOfASuspectIsNotCalledSlowOrCopying) {
             "Broker 3 is suspected to have failed: it does not respond to brokers 1 and 2.");
 }
 
+TEST_F(SuspectCauses, ACutExplainsAMissingReplica) {
+  MissingReplica replica{BrokerId(3), true, false, Duration::seconds(1), 5};
+  replica.is_cut = true;
+  EXPECT_EQ(explain(UnderReplicated{orders_, BrokerId(1), 2, 1, true, {}, {replica}}).cause,
+            "Broker 3 cannot reach the leader, broker 1, over the network.");
+}
+
 TEST_F(SuspectCauses, AStopCountsOnNoBrokerThatIsReportedAsFailed) {
   EXPECT_TRUE(may_stop_broker_1());
   accused_ = {.unconfirmed = {BrokerId(3)}};

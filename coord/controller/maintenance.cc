@@ -51,12 +51,6 @@ std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
   if (!may_yield || state.recovering) return std::nullopt;
   Replicas candidates = intersection(picture_.partition(tp)->assignment.replicas, state.isr);
   std::erase_if(candidates, [&](BrokerId id) { return !picture_.is_online(id, tp); });
-  if (const std::optional<LeaderAndIsr>& current = picture_.partition(tp)->state;
-      current && picture_.is_online(current->leader, tp) &&
-      !picture_.seems_dead(current->leader, tp))
-    std::erase_if(candidates, [&](BrokerId id) {
-      return picture_.suspicions.lasting_cuts.contains({id, current->leader});
-    });
   const Replicas avoided = without_store(tp, state.leader, candidates);
   // Replicas outside the ISR count too, because they join it under a leader that they can reach.
   const Replicas& replicas = picture_.partition(tp)->assignment.replicas;

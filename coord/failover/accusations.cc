@@ -147,14 +147,13 @@ Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& br
   return accusations;
 }
 
-Cuts cuts_in(const std::vector<DatedReport>& reports, const BrokerViews& brokers, Incarnation self,
-             MonoTime began_by) {
+Cuts cuts_in(const std::vector<DatedReport>& reports, const BrokerViews& brokers,
+             Incarnation self) {
   Cuts cuts;
   for (const auto& [id, about] : valid_reports(reports, brokers, self)) {
     if (!responds_through_zookeeper(about)) continue;
     for (const DatedReport* each : about)
-      if (each->report.evidence != Evidence::disk && each->since <= began_by)
-        cuts.insert({each->report.witness.id, id});
+      if (each->report.evidence != Evidence::disk) cuts.insert({each->report.witness.id, id});
   }
   return cuts;
 }

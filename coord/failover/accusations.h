@@ -48,9 +48,8 @@ inline constexpr Duration kRefusalGrace = Duration::millis(200);
 Accusations judge(const std::vector<DatedReport>& reports, const BrokerViews& brokers,
                   Incarnation self, MonoTime now = {});
 
-// Returns the cuts that the valid reports show, except those that began after `began_by`.
-Cuts cuts_in(const std::vector<DatedReport>& reports, const BrokerViews& brokers, Incarnation self,
-             MonoTime began_by = {INT64_MAX});
+// Returns the cuts that the valid reports show.
+Cuts cuts_in(const std::vector<DatedReport>& reports, const BrokerViews& brokers, Incarnation self);
 
 std::map<BrokerId, Suspect> suspects_of(const Accusations& accusations);
 

@@ -136,7 +136,7 @@ std::vector<BrokerId> Reachability::on_check(const Situation& situation, MonoTim
     }
     // A peer that wakes up from a pause may take the ping just before it responds.
     const bool has_run =
-        peer.alive_since && (planned - *peer.alive_since).us * 3 >= timing_.silence.us;
+        peer.alive_since && planned - *peer.alive_since >= timing_.heartbeat_interval();
     if (has_run && now - peer.due >= timing_.silence + situation.own_lag)
       peer.findings.emplace(Evidence::cut, now - peer.heard_at);
     // It suffices that the controller and each broker notice each other's failure behind a cut.

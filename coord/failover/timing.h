@@ -13,8 +13,6 @@ struct FailoverTiming {
   Duration heartbeat_interval() const { return {silence.us / 6}; }
   // The interval for a broker that is not one of the witness's successors on the ring.
   Duration distant_interval() const { return {heartbeat_interval().us * 4}; }
-  // A follower behind a cut can replace its leader for this long after the cut began.
-  Duration cut_window() const { return {silence.us * 6}; }
   // A broker reports a log directory in which a write has been blocked for this long.
   Duration hung_disk() const { return {silence.us * 10 / 3}; }
 

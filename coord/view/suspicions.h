@@ -37,9 +37,6 @@ struct Suspicions {
   // only on request, or if no other replica can lead.
   std::set<BrokerId> on_probation{};
   Cuts cuts{};
-  // These of the cuts are older than FailoverTiming::cut_window(). A leader no longer holds acks=1
-  // for them, so a follower behind one may lack many acknowledged records.
-  Cuts lasting_cuts{};
 
   bool operator==(const Suspicions&) const = default;
 };

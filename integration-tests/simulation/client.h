@@ -24,6 +24,7 @@ struct ClusterShape {
   bool durable = false;  // flush.messages=1
   bool compacted = false;
   int host_offset = 0;  // of a second cluster: its broker 1 is on host b<1 + host_offset>
+  size_t min_insync_replicas = 2;
 };
 
 class Client {

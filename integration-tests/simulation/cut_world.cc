@@ -6,6 +6,7 @@
 #include <set>
 
 #include "coord/controller/election.h"
+#include "coord/znodes/paths.h"
 #include "integration-tests/simulation/quiet_cluster.h"
 
 namespace quokka::simulation {
@@ -17,7 +18,10 @@ constexpr Duration kDefaultSessionTimeout = Duration::seconds(18);
 class CutWorld {
  public:
   CutWorld(uint64_t seed, bool trace)
-      : brokers_(3 + static_cast<int>(seed % 4)), trace_(trace), cluster_(seed, brokers_) {}
+      : brokers_(3 + static_cast<int>(seed % 4)),
+        minimum_(1 + seed % 5 * 3 / 5),
+        trace_(trace),
+        cluster_(seed, brokers_, minimum_) {}
 
   CutReport run() {
     cluster_.network().back_off_retransmissions();
@@ -26,9 +30,11 @@ class CutWorld {
     draw_cuts();
     check_promise();
     // The sessions of the failed brokers expire meanwhile.
-    if (!failed_.empty()) check_promise();
-    // Fast failover needs three registered brokers.
-    if (brokers_ - std::ssize(failed_) >= 3) {
+    // Fast failover then needs three others.
+    if (brokers_ - std::ssize(failed_) < 3) {
+      cluster_.run_for(kPromisedOutage);
+    } else {
+      if (!failed_.empty()) check_promise();
       cluster_.network().mend_all();
       draw_cuts();
       check_promise();
@@ -46,6 +52,9 @@ class CutWorld {
 
  private:
   Draw& draw() { return cluster_.agenda().draw; }
+  size_t registered() {
+    return cluster_.zookeeper().children(std::string(znodes::kBrokerIds)).size();
+  }
   void trace(const std::string& text) const {
     if (trace_) fmt::print(stderr, "{} ms: {}\n", cluster_.now().us / 1000, text);
   }
@@ -94,13 +103,18 @@ class CutWorld {
     }
   }
 
-  // Returns one of two replicas that reach each other and ZooKeeper.
+  // Returns one of min.insync.replicas replicas that reach each other and ZooKeeper.
   std::optional<int> find_connected_replica(const Replicas& isr) const {
-    for (const BrokerId a : isr)
-      for (const BrokerId b : isr)
-        if (a < b && !failed_.contains(a.value) && !failed_.contains(b.value) &&
-            !cuts_.contains({a.value, b.value}) && !cuts_.contains({b.value, a.value}))
-          return a.value;
+    for (size_t subset = 1; subset < size_t{1} << isr.size(); ++subset) {
+      std::set<int> members;
+      for (size_t i = 0; i < isr.size(); ++i)
+        if ((subset >> i & 1) != 0 && !failed_.contains(isr[i].value)) members.insert(isr[i].value);
+      const auto is_inside = [&](const auto& cut) {
+        return members.contains(cut.first) && members.contains(cut.second);
+      };
+      if (members.size() >= minimum_ && std::ranges::none_of(cuts_, is_inside))
+        return *members.begin();
+    }
     return std::nullopt;
   }
 
@@ -115,7 +129,10 @@ class CutWorld {
       probes[name] = &cluster_.add_probe();
       probes[name]->start(name.partition.value, *replica, Duration::millis(250));
     }
-    cluster_.run_for(kPromisedOutage);
+    cluster_.run_for({kPromisedOutage.us / 2});
+    // The expiry of a session is a new event, which may move leaders again.
+    const size_t members = registered();
+    cluster_.run_for({kPromisedOutage.us / 2});
     const auto settled = cluster_.observer().states();
     cluster_.run_for(Duration::seconds(5));
     for (const auto& [name, probe] : probes) {
@@ -125,14 +142,14 @@ class CutWorld {
       if (outage > kPromisedOutage)
         cluster_.violated(fmt::format("Availability: {} takes no write for {} ms", name.str(),
                                       outage.to_millis()));
-      // A leader that has lost only ZooKeeper serves until its session expires.
       const BrokerId leader = settled.at(name).leader;
-      if (cluster_.observer().states().at(name).leader != leader && !failed_.contains(leader.value))
+      if (cluster_.observer().states().at(name).leader != leader && registered() == members)
         cluster_.violated(fmt::format("Settled: the leader of {} still changes", name.str()));
     }
   }
 
   const int brokers_;
+  const size_t minimum_;  // min.insync.replicas
   const bool trace_;
   QuietCluster cluster_;
   std::set<int> failed_;

@@ -25,8 +25,8 @@ struct CutReport {
 };
 
 // Cuts links among 3 to 6 brokers and ZooKeeper, kills or freezes some brokers, and later replaces
-// the cuts between brokers with others. A partition with two in-sync replicas that reach each other
-// and ZooKeeper must take writes within 10 seconds, and then keep its leader.
+// the cuts between brokers with others. A partition with enough in-sync replicas that reach each
+// other and ZooKeeper must take writes within 10 seconds, and then keep its leader.
 CutReport run_cut_seed(uint64_t seed, bool trace = false);
 
 }  // namespace quokka::simulation

@@ -93,7 +93,7 @@ void FailoverObserver::on_state_change(const TopicPartition& name, const znodes:
   Replicas demoted = difference(before.isr, after.isr);
   const bool is_handed_over = contains(before.isr, after.leader);
   if (!is_handed_over) demoted.push_back(before.leader);
-  const bool is_harmful = !is_handed_over || after.isr.size() < kMinInsyncReplicas;
+  const bool is_harmful = !is_handed_over || after.isr.size() < shape_.min_insync_replicas;
   for (const BrokerId id : demoted)
     if (is_harmful && !has_failed(id, name))
       history_.violated(fmt::format(

@@ -18,6 +18,7 @@
 #include "coord/znodes/failure_report.h"
 #include "coord/znodes/topic.h"
 #include "integration-tests/simulation/broker_machine.h"
+#include "integration-tests/simulation/client.h"
 #include "integration-tests/simulation/history.h"
 
 namespace quokka::simulation {
@@ -25,12 +26,15 @@ namespace quokka::simulation {
 // Observer owns it. Violations go to the history.
 class FailoverObserver {
  public:
-  static constexpr size_t kMinInsyncReplicas = 2;
-
   // The references must outlive this object.
   FailoverObserver(const Agenda& agenda, const FakeZookeeper& zookeeper,
-                   const std::vector<std::unique_ptr<BrokerMachine>>& brokers, History& history)
-      : agenda_(agenda), zookeeper_(zookeeper), brokers_(brokers), history_(history) {}
+                   const std::vector<std::unique_ptr<BrokerMachine>>& brokers, History& history,
+                   const ClusterShape& shape)
+      : agenda_(agenda),
+        zookeeper_(zookeeper),
+        brokers_(brokers),
+        history_(history),
+        shape_(shape) {}
 
   // Must get every write, in order.
   void on_write(const FakeZookeeper::Write& write);
@@ -61,6 +65,7 @@ class FailoverObserver {
   const FakeZookeeper& zookeeper_;
   const std::vector<std::unique_ptr<BrokerMachine>>& brokers_;
   History& history_;
+  const ClusterShape& shape_;
   // The brokers that have ever lost a registration. The controller may react to a loss much later,
   // but only once for each partition. The sets have the partitions for which it has done so.
   std::map<BrokerId, std::set<TopicPartition>> handled_losses_;

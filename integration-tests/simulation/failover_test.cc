@@ -213,30 +213,31 @@ TEST_F(SimulatedFailoverTest, ALeaderStepsDownWhileItsControlRequestsWaitForZook
     EXPECT_FALSE(each->state().is_leader);
 }
 
-// The follower lacks the acks=1 records of the whole cut, and the two directions end separately.
-TEST_F(SimulatedFailoverTest, TheEndOfALongCutMovesNoLeader) {
-  QuietCluster cluster(1, 3);
-  const auto host = [&](int id) { return cluster.broker(id).host(); };
-  cluster.run_for(Duration::seconds(1));
-  for (const int from : {1, 2, 3})
-    for (const int to : {1, 2, 3})
-      if (from != to) cluster.network().block(host(from), host(to), Network::Block::drop);
-  cluster.run_for(Duration::seconds(3));
-  const auto [name, before] = *cluster.observer().states().begin();
-  const int leader = before.leader.value;
-  const MonoTime began = cluster.now();
-  WriteProbe& probe = cluster.add_probe();
-  probe.set_acks(1);
-  probe.start(name.partition.value, leader, Duration::millis(250));
-  cluster.run_for(Duration::seconds(11));
-  EXPECT_GT(probe.longest_pause_since(began), Duration::seconds(7)) << "acks=1 is held";
-  EXPECT_LT(probe.longest_pause_since(began), Duration::seconds(10));
-  for (const int to : {1, 2, 3}) cluster.network().unblock(host(leader), host(to));
-  cluster.run_for(Duration::seconds(8));
-  EXPECT_EQ(cluster.observer().states().at(name).leader, before.leader);
-  cluster.network().mend_all();
-  cluster.finish();
-  EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
+// The two directions of a cut end separately, so a follower that is still cut off can take over.
+// After replica.lag.time.max.ms it has left the ISR, and acks=1 goes on without it.
+TEST_F(SimulatedFailoverTest, TheEndOfALongCutLosesNoAcksOneRecord) {
+  for (const int seconds : {15, 60}) {
+    QuietCluster cluster(1, 3);
+    const auto host = [&](int id) { return cluster.broker(id).host(); };
+    cluster.run_for(Duration::seconds(1));
+    for (const int from : {1, 2, 3})
+      for (const int to : {1, 2, 3})
+        if (from != to) cluster.network().block(host(from), host(to), Network::Block::drop);
+    cluster.run_for(Duration::seconds(3));
+    const auto [name, before] = *cluster.observer().states().begin();
+    const MonoTime began = cluster.now();
+    WriteProbe& probe = cluster.add_probe();
+    probe.set_acks(1);
+    probe.start(name.partition.value, before.leader.value, Duration::millis(500));
+    cluster.run_for(Duration::seconds(seconds));
+    EXPECT_LT(probe.longest_pause_since(began), Duration::seconds(50));
+    for (const int to : {1, 2, 3}) cluster.network().unblock(host(before.leader.value), host(to));
+    cluster.run_for(Duration::seconds(8));
+    EXPECT_EQ(cluster.observer().states().at(name).leader == before.leader, seconds == 60);
+    cluster.network().mend_all();
+    cluster.finish();
+    EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
+  }
 }
 
 TEST_F(SimulatedFailoverTest, BrokersThatLoseOnlyZookeeperKeepTheirWork) {

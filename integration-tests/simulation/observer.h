@@ -90,7 +90,7 @@ class Observer {
   const std::function<void(const std::string&)> trace_;
   znodes::Topic topic_;
   BalancerObserver balancer_;
-  FailoverObserver failover_{agenda_, zookeeper_, brokers_, history_};
+  FailoverObserver failover_{agenda_, zookeeper_, brokers_, history_, shape_};
   std::map<TopicPartition, znodes::PartitionState> states_, all_states_;
   std::map<TopicPartition, std::map<int, Replica>> replicas_;
   std::map<std::pair<TopicPartition, int>, LeaderEpoch> removed_in_;  // the leader epoch in which a broker last lost the replica

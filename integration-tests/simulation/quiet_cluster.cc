@@ -5,9 +5,10 @@
 
 namespace quokka::simulation {
 
-QuietCluster::QuietCluster(uint64_t seed, int brokers) : agenda_(seed) {
+QuietCluster::QuietCluster(uint64_t seed, int brokers, size_t min_insync_replicas) : agenda_(seed) {
   agenda_.has_long_delays = false;
   shape_.brokers = shape_.partitions = brokers;
+  shape_.min_insync_replicas = min_insync_replicas;
   for (int id = 1; id <= brokers; ++id) {
     const auto count = [this, id](const Call& call, const Response&) {
       if (call.api_key() == static_cast<int16_t>(ApiKey::PEER_HEARTBEAT)) ++heartbeats_[id];
@@ -33,7 +34,7 @@ QuietCluster::QuietCluster(uint64_t seed, int brokers) : agenda_(seed) {
     history_.violated("liveness: a healthy cluster does not start");
   // The brokers learn of each other, so that each of them gets a leadership.
   run_for(Duration::seconds(1));
-  topic_maker_.start({{"min.insync.replicas", "2"}}, [] {});
+  topic_maker_.start({{"min.insync.replicas", std::to_string(min_insync_replicas)}}, [] {});
   await_rest();
 }
 

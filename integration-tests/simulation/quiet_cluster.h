@@ -17,12 +17,12 @@
 
 namespace quokka::simulation {
 
-// Its topic has one partition for each broker, three replicas and min.insync.replicas=2. All
+// Its topic has one partition for each broker, and three replicas. All
 // invariants of Observer are checked. A test owns it, and everything runs on the test's thread.
 class QuietCluster {
  public:
   // Returns when all replicas are in sync.
-  QuietCluster(uint64_t seed, int brokers);
+  QuietCluster(uint64_t seed, int brokers, size_t min_insync_replicas = 2);
   ~QuietCluster();
 
   MonoTime now() const { return agenda_.now(); }
@@ -34,6 +34,7 @@ class QuietCluster {
 
   BrokerMachine& broker(int id) { return *brokers_.at(static_cast<size_t>(id - 1)); }
   Network& network() { return network_; }
+  FakeZookeeper& zookeeper() { return zookeeper_; }
   Agenda& agenda() { return agenda_; }
   void violated(const std::string& text) { history_.violated(text); }
   WriteProbe& add_probe() {
