@@ -151,8 +151,8 @@ void FailoverSubsystem::publish_reports() {
       reports.push_back(
           {loss.subject, witness, loss.evidence, Duration::millis(loss.age.to_millis())});
   std::erase_if(reports, [this](const FailureReport& each) { return !is_worth_reporting(each); });
-  std::ranges::stable_partition(reports,
-                                [](const auto& each) { return each.evidence != Evidence::cut; });
+  std::stable_partition(reports.begin(), reports.end(),
+                        [](const auto& each) { return each.evidence != Evidence::cut; });
   const size_t quota = board_.quota(context_.view().get()->brokers().size());
   reports.resize(std::min(reports.size(), std::max(quota, kWitnesses)));
   if (const auto& hung = hung_disks_.report(); hung && witness.epoch.value >= 0)
@@ -182,7 +182,9 @@ void FailoverSubsystem::apply_reports() {
   if (!reports.empty()) suspicions.cuts = cuts_in(reports, view->brokers(), self());
   // Any change of the cuts, even the end of one, can elect a follower that is cut from this broker.
   const bool is_behind_cuts = std::ranges::count(suspicions.cuts, context_.self(), &Cut::to) > 0;
-  if (is_behind_cuts) context_.services().get<ReplicaTable>().ack_hold().on_cut(now);
+  // The hold must outlast the next tick, however short the silence is.
+  if (is_behind_cuts)
+    context_.services().get<ReplicaTable>().ack_hold().on_cut(now + Duration::seconds(1));
   log_.on_cuts(suspicions.cuts);
   // A suspicion that the limit interrupts counts only once.
   probation_.update(accused_in(accusations_).suspects, timing_, now);

@@ -78,8 +78,9 @@ bool Leader::is_caught_up(const Follower& follower, MonoTime now) const {
 // with a fetch that comes a lag time after the rejection, so that a follower whose fetches are slow can still join.
 // Any follower can fail or be cut off just before it would join, and the controller removes only members of the ISR.
 bool Leader::may_have_died(const Follower& follower, MonoTime now) const {
-  constexpr Duration kJoiningSilenceMax = Duration::seconds(5);
-  if (now - follower.last_fetch > kJoiningSilenceMax) return true;
+  constexpr Duration kPatienceMin = Duration::seconds(5);
+  const Duration lag = follower.last_fetch - follower.last_caught_up;
+  if (now - follower.last_fetch > std::max(kPatienceMin, lag + lag)) return true;
   if (follower.refused_until == MonoTime{} || follower.last_fetch - follower.refused_until > settings_.replica_lag_max) return false;
   return follower.last_fetch < follower.refused_until || now - follower.last_fetch > kRefusalPause;
 }

@@ -29,6 +29,9 @@ int64_t Maintenance::missing_followers(const TopicPartition& tp, BrokerId leader
                                        const Replicas& replicas) const {
   if (picture_.suspicions.cuts.empty() || eligible_ == nullptr) return 0;
   const int64_t needed = eligible_->estimated_minimum(tp.topic, picture_.partition(tp)->assignment);
+  // Below the minimum ISR, a leader does not hold acks=1, so a move could lose many records.
+  if (const auto& state = picture_.partition(tp)->state; state && std::ssize(state->isr) < needed)
+    return 0;
   const auto can_fetch = [&](BrokerId id) {
     return picture_.is_online(id, tp) && picture_.can_fetch(id, tp, leader);
   };

@@ -43,8 +43,8 @@ Replicas SuspectedReplicas::leaving(const TopicPartition& tp, const LeaderAndIsr
     return id == state.leader || !picture_.is_impaired(id, tp, state.leader);
   });
   // A suspect that can still fetch is the last to leave.
-  std::ranges::stable_partition(
-      found, [&](BrokerId id) { return !picture_.can_fetch(id, tp, state.leader); });
+  std::stable_partition(found.begin(), found.end(),
+                        [&](BrokerId id) { return !picture_.can_fetch(id, tp, state.leader); });
   while (!found.empty() && std::ssize(state.isr) - std::ssize(found) < *needed) found.pop_back();
   return found;
 }
