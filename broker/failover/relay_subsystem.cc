@@ -13,7 +13,7 @@ RelaySubsystem::RelaySubsystem(NodeContext& context)
     : context_(context),
       relay_(context.self(),
              {context.loop(), context.services().get<ZookeeperSession>(), context.ports().random,
-              [this](const std::string& listener, Relay::Connected done) {
+              [this](const std::string& listener, ZookeeperRelay::Connected done) {
                 connect_to_self(listener, std::move(done));
               }}),
       router_({context.loop(), context.view(), relay_, context.streams(),
@@ -23,7 +23,7 @@ RelaySubsystem::RelaySubsystem(NodeContext& context)
 
 // The address comes from the registration, because a broker that has started behind a cut has no
 // metadata yet. The sender's inter-broker listener may have another name than this broker's.
-void RelaySubsystem::connect_to_self(const std::string& listener, Relay::Connected done) {
+void RelaySubsystem::connect_to_self(const std::string& listener, ZookeeperRelay::Connected done) {
   auto finish = [done = std::move(done)](Result<std::unique_ptr<Stream>> stream) mutable {
     if (!stream)
       log_warn_every(Duration::seconds(60),

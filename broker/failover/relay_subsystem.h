@@ -18,10 +18,10 @@ class RelaySubsystem final : public Subsystem {
   void tick() override { relay_.tick(); }
 
  private:
-  void connect_to_self(const std::string& listener, Relay::Connected done);
+  void connect_to_self(const std::string& listener, ZookeeperRelay::Connected done);
 
   NodeContext& context_;
-  Relay relay_;
+  ZookeeperRelay relay_;
   PeerRouter router_;
   Scope scope_;
 };

@@ -12,18 +12,19 @@
 
 namespace quokka {
 
-class Relay;
+class ZookeeperRelay;
 
-// Its streams go directly to a broker, or through Relay while this broker is cut from it. They fail
-// when the route changes, so that their users retry at once instead of waiting for a timeout.
-// RelaySubsystem owns it, and it is called on the coordination loop. Streams may outlive it.
+// Its streams go directly to a broker, or through ZookeeperRelay while this broker is cut from it.
+// They fail when the route changes, so that their users retry at once instead of waiting for a
+// timeout. RelaySubsystem owns it, and it is called on the coordination loop. Streams may outlive
+// it.
 class PeerRouter {
  public:
   // The references must outlive this object.
   struct Ports {
     Loop& loop;
     const ViewHolder& view;
-    Relay& relay;
+    ZookeeperRelay& relay;
     Streams& inter_broker;
     Streams& control_plane;
   };
@@ -32,7 +33,7 @@ class PeerRouter {
 
   Streams& inter_broker() { return inter_broker_; }
   Streams& control_plane() { return control_plane_; }
-  Relay& relay() const { return ports_.relay; }
+  ZookeeperRelay& relay() const { return ports_.relay; }
 
   void set_relayed(std::set<BrokerId> brokers);
   // Fails the streams and the connection attempts to this broker.

@@ -8,6 +8,7 @@
 #include "broker/peers/discarded_offsets.h"
 #include "broker/peers/disk_wait.h"
 #include "broker/peers/fetch_retry.h"
+#include "broker/peers/fetcher_constants.h"
 #include "broker/peers/follower_session.h"
 #include "broker/peers/leader_offsets.h"
 #include "broker/peers/refused_broker.h"
@@ -22,20 +23,6 @@
 #include "protocol/messages/fetch.h"
 
 namespace quokka {
-
-namespace {
-
-constexpr int16_t kFetchVersionOfNames = 12;
-constexpr int16_t kFirstOfReplicaState = 15;
-constexpr Duration kRegistrationPause = Duration::millis(100);
-// The leader reports a new high watermark only with its next response. If no more records follow, this bounds how long a follower that becomes the
-// leader may lack it: below min.insync.replicas it could not advance the high watermark itself, and would hide acknowledged records.
-constexpr Duration kWaitAfterRecordsMax = Duration::millis(20);
-constexpr Duration kFullDiskPause = Duration::seconds(2);  // a follower on a full disk still fetches, to follow the leader's log start offset
-constexpr Duration kQuietMax = Duration::seconds(5);  // then every partition is looked at, since retention may have moved the start of its log
-constexpr Duration kQuietPerPartition = Duration::millis(2);  // lengthens that time for very many partitions
-
-}  // namespace
 
 // On the loop of its lane.
 class ReplicaFetchers::Fetcher {

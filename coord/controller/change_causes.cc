@@ -35,7 +35,7 @@ std::string availability_cause(const StateChange& change, const Picture& picture
       causes.push_back(broker + " " + picture.suspect(id)->cause);
     else if (picture.is_shutting_down(id))
       causes.push_back("controlled shutdown of " + broker);
-    else if (picture.is_cut(id, change.leader))
+    else if (is_cut(picture, id, change.leader))
       causes.push_back(broker + " cannot reach broker " + std::to_string(change.leader.value));
     else if (id == change.leader_before &&
              std::ranges::count(picture.suspicions.cuts, id, &Cut::to) > 0)

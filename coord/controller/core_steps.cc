@@ -382,7 +382,7 @@ bool ControllerCore::can_metadata_wait(const Proposal& proposal) const {
   if (proposal.cause == Cause::reassignment) return true;
   if (after.isr == before->isr) return false;
   return std::ranges::all_of(difference(before->isr, after.isr), [&](BrokerId id) {
-    return picture_.is_impaired(id, proposal.tp, after.leader);
+    return is_impaired(picture_, id, proposal.tp, after.leader);
   });
 }
 
@@ -412,14 +412,14 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
   // An AlterPartition that adds only suspects causes no shrink, unless they replace a worse member.
   // A Kafka leader would add them back after each shrink, without end.
-  const auto can_fetch = [&](BrokerId id) {
-    return picture_.can_fetch(id, proposal.tp, proposal.state.leader);
+  const auto fetches = [&](BrokerId id) {
+    return can_fetch(picture_, id, proposal.tp, proposal.state.leader);
   };
   const bool can_shrink =
       proposal.cause != Cause::alter_partition ||
       std::ranges::any_of(difference(proposal.state.isr, isr_before), [&](BrokerId id) {
-        return !picture_.is_impaired(id, proposal.tp, proposal.state.leader) ||
-               (can_fetch(id) && !std::ranges::all_of(isr_before, can_fetch));
+        return !is_impaired(picture_, id, proposal.tp, proposal.state.leader) ||
+               (fetches(id) && !std::ranges::all_of(isr_before, fetches));
       });
   if ((can_shrink && !suspected_.leaving(proposal.tp, proposal.state).empty()) ||
       maintenance_.substitute_leader(proposal.tp, proposal.state))

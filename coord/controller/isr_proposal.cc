@@ -30,11 +30,11 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
   // A suspect that has caught up may join only an ISR that is below min.insync.replicas. A Kafka
   // leader does not report that config, so it may always add a suspect.
   // One that only accepts no connections may also replace a member that cannot fetch.
-  const auto can_fetch = [&](BrokerId id) { return picture.can_fetch(id, tp, state.leader); };
+  const auto fetches = [&](BrokerId id) { return can_fetch(picture, id, tp, state.leader); };
   const auto is_unwanted_suspect = [&](BrokerId id) {
-    if (!picture.is_impaired(id, tp, state.leader) || contains(state.isr, id)) return false;
+    if (!is_impaired(picture, id, tp, state.leader) || contains(state.isr, id)) return false;
     const auto members =
-        can_fetch(id) ? std::ranges::count_if(state.isr, can_fetch) : std::ssize(state.isr);
+        fetches(id) ? std::ranges::count_if(state.isr, fetches) : std::ssize(state.isr);
     return asked.min_insync_replicas > 0 && members >= asked.min_insync_replicas;
   };
   for (size_t i = 0; i < asked.isr.size(); ++i) {

@@ -10,7 +10,7 @@ PartitionsByLeader planned_leader_changes(const Picture& picture,
     if (!before || write.state.leader.value < 0 || write.state.leader == before->leader) continue;
     const BrokerId leader = before->leader;
     // A successor behind a cut cannot catch up.
-    if (picture.is_cut(write.state.leader, leader)) continue;
+    if (is_cut(picture, write.state.leader, leader)) continue;
     if (picture.is_present(leader, write.tp) && picture.broker(leader)->view.has_heartbeats &&
         !picture.is_suspected(leader, write.tp))
       planned[leader].push_back(write.tp);

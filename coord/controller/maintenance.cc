@@ -32,10 +32,10 @@ int64_t Maintenance::missing_followers(const TopicPartition& tp, BrokerId leader
   // Below the minimum ISR, a leader does not hold acks=1, so a move could lose many records.
   if (const auto& state = picture_.partition(tp)->state; state && std::ssize(state->isr) < needed)
     return 0;
-  const auto can_fetch = [&](BrokerId id) {
-    return picture_.is_online(id, tp) && picture_.can_fetch(id, tp, leader);
+  const auto fetches = [&](BrokerId id) {
+    return picture_.is_online(id, tp) && can_fetch(picture_, id, tp, leader);
   };
-  return std::max<int64_t>(0, needed - std::ranges::count_if(replicas, can_fetch));
+  return std::max<int64_t>(0, needed - std::ranges::count_if(replicas, fetches));
 }
 
 std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
@@ -58,7 +58,7 @@ std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
   // Replicas outside the ISR count too, because they join it under a leader that they can reach.
   const Replicas& replicas = picture_.partition(tp)->assignment.replicas;
   const auto handicap = [&](BrokerId id) {
-    return std::tuple(picture_.seems_dead(id, tp), missing_followers(tp, id, replicas),
+    return std::tuple(seems_dead(picture_, id, tp), missing_followers(tp, id, replicas),
                       missing_followers(tp, id, state.isr), picture_.is_suspected(id, tp),
                       level_of(full, id), contains(avoided, id), brokers_.contains(id),
                       is_on_probation(id));
@@ -73,10 +73,10 @@ std::optional<std::string> Maintenance::why_avoided(const TopicPartition& tp, Br
                                                     BrokerId other) const {
   if (picture_.is_suspected(broker, tp) && !picture_.is_suspected(other, tp))
     return picture_.suspect(broker)->cause;
-  if (picture_.is_cut(broker, other)) return "cannot reach broker " + std::to_string(other.value);
+  if (is_cut(picture_, broker, other)) return "cannot reach broker " + std::to_string(other.value);
   if (const auto& state = picture_.partition(tp)->state; state && other.value >= 0)
     for (const BrokerId id : state->isr)
-      if (picture_.is_cut(id, broker))
+      if (is_cut(picture_, id, broker))
         return "cannot be reached by broker " + std::to_string(id.value);
   const FullReplicas& full = full_disks_.of(tp);
   if (level_of(full, broker) > level_of(full, other)) return "has a full log directory";

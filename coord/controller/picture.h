@@ -48,18 +48,6 @@ class Picture {
     const Suspect* found = suspect(id);
     return found != nullptr && found->covers(tp);
   }
-  // Returns true if the replica is suspected, and not merely because others cannot connect to it.
-  bool seems_dead(BrokerId id, const TopicPartition& tp) const {
-    return is_suspected(id, tp) && !suspect(id)->is_alive;
-  }
-  bool is_cut(BrokerId from, BrokerId to) const { return suspicions.cuts.contains({from, to}); }
-  bool can_fetch(BrokerId id, const TopicPartition& tp, BrokerId leader) const {
-    return !seems_dead(id, tp) && !is_cut(id, leader);
-  }
-  // Returns true if the replica should be in the ISR of `leader` only where it is needed.
-  bool is_impaired(BrokerId id, const TopicPartition& tp, BrokerId leader) const {
-    return is_suspected(id, tp) || is_cut(id, leader);
-  }
 
   const std::map<std::string, TopicPicture>& topics() const { return topics_; }
   const TopicPicture* topic(const std::string& name) const;
@@ -144,6 +132,23 @@ bool has_unusable_log(const Picture& picture, BrokerId id, const TopicPartition&
 bool awaits_replacement(const Picture& picture, BrokerId id, const TopicPartition& tp);
 // Returns true if Kafka or an earlier release runs, or may have run since ZooKeeper's backup.
 bool may_have_reused_epochs(const Picture& picture);
+
+// Returns true if the replica is suspected, and not merely because others cannot connect to it.
+inline bool seems_dead(const Picture& picture, BrokerId id, const TopicPartition& tp) {
+  return picture.is_suspected(id, tp) && !picture.suspect(id)->is_alive;
+}
+inline bool is_cut(const Picture& picture, BrokerId from, BrokerId to) {
+  return picture.suspicions.cuts.contains({from, to});
+}
+inline bool can_fetch(const Picture& picture, BrokerId id, const TopicPartition& tp,
+                      BrokerId leader) {
+  return !seems_dead(picture, id, tp) && !is_cut(picture, id, leader);
+}
+// Returns true if the replica should be in the ISR of `leader` only where it is needed.
+inline bool is_impaired(const Picture& picture, BrokerId id, const TopicPartition& tp,
+                        BrokerId leader) {
+  return picture.is_suspected(id, tp) || is_cut(picture, id, leader);
+}
 
 // UNKNOWN_SERVER_ERROR, for requests about a partition that is_unreadable.
 Error unreadable_state(const TopicPartition& tp);

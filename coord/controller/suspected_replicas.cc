@@ -10,7 +10,7 @@ bool SuspectedReplicas::has_suspect_in_sync(const TopicPartition& tp) const {
   if (picture_.suspicions.suspects.empty() && picture_.suspicions.cuts.empty()) return false;
   const std::optional<LeaderAndIsr>& state = picture_.partition(tp)->state;
   return state && std::ranges::any_of(state->isr, [&](BrokerId id) {
-           return picture_.is_impaired(id, tp, state->leader);
+           return is_impaired(picture_, id, tp, state->leader);
          });
 }
 
@@ -34,17 +34,17 @@ std::optional<int32_t> SuspectedReplicas::minimum(const TopicPartition& tp,
 
 Replicas SuspectedReplicas::leaving(const TopicPartition& tp, const LeaderAndIsr& state) const {
   if ((picture_.suspicions.suspects.empty() && picture_.suspicions.cuts.empty()) ||
-      state.leader.value < 0 || picture_.seems_dead(state.leader, tp))
+      state.leader.value < 0 || seems_dead(picture_, state.leader, tp))
     return {};
   const std::optional<int32_t> needed = guard_on("W3") ? minimum(tp, state) : 1;
   if (!needed) return {};
   Replicas found = state.isr;
   std::erase_if(found, [&](BrokerId id) {
-    return id == state.leader || !picture_.is_impaired(id, tp, state.leader);
+    return id == state.leader || !is_impaired(picture_, id, tp, state.leader);
   });
   // A suspect that can still fetch is the last to leave.
   std::stable_partition(found.begin(), found.end(),
-                        [&](BrokerId id) { return !picture_.can_fetch(id, tp, state.leader); });
+                        [&](BrokerId id) { return !can_fetch(picture_, id, tp, state.leader); });
   while (!found.empty() && std::ssize(state.isr) - std::ssize(found) < *needed) found.pop_back();
   return found;
 }

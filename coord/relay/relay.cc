@@ -36,7 +36,7 @@ std::optional<size_t> size_of_whole_requests(std::string_view bytes) {
 
 }  // namespace
 
-struct Relay::Channel {
+struct ZookeeperRelay::Channel {
   Channel(Loop& loop, Key name) : key(std::move(name)), scope(loop) {}
 
   const Key key;
@@ -53,9 +53,9 @@ struct Relay::Channel {
   Scope scope;
 };
 
-class Relay::RelayedStream final : public Stream {
+class ZookeeperRelay::RelayedStream final : public Stream {
  public:
-  RelayedStream(Relay& relay, ChannelPtr channel)
+  RelayedStream(ZookeeperRelay& relay, ChannelPtr channel)
       : relay_(relay), channel_(std::move(channel)), scope_(relay.ports_.loop) {
     channel_->on_input = [this] { scope_.post([this] { complete_read(); }); };
   }
@@ -96,14 +96,14 @@ class Relay::RelayedStream final : public Stream {
     std::exchange(on_read_, nullptr)(count);
   }
 
-  Relay& relay_;
+  ZookeeperRelay& relay_;
   const ChannelPtr channel_;
   MutableBytes into_;
   Function<void(Result<size_t>)> on_read_;
   Scope scope_;
 };
 
-Relay::Relay(BrokerId self, Ports ports)
+ZookeeperRelay::ZookeeperRelay(BrokerId self, Ports ports)
     : ports_(std::move(ports)),
       inbox_(ports_.session, self,
              [this](BrokerId from, std::string_view packet) { on_packet(from, packet); }),
@@ -115,7 +115,7 @@ Relay::Relay(BrokerId self, Ports ports)
   ports_.session.add_listener(*this);
 }
 
-Relay::~Relay() {
+ZookeeperRelay::~ZookeeperRelay() {
   ports_.session.remove_listener(*this);
   for (const auto& [key, channel] : channels_) {
     channel->end = Error{ErrorCode::NETWORK_EXCEPTION, "this broker has stopped"};
@@ -123,17 +123,18 @@ Relay::~Relay() {
   }
 }
 
-void Relay::tick() {
+void ZookeeperRelay::tick() {
   inbox_.tick();
   outbox_.tick();
 }
 
-void Relay::on_session(SessionEvent event) {
+void ZookeeperRelay::on_session(SessionEvent event) {
   while (event == SessionEvent::expired && !channels_.empty())
     close(*channels_.begin()->second, "the ZooKeeper session has expired");
 }
 
-void Relay::connect(BrokerId to, const std::string& listener, Duration timeout, Connected done) {
+void ZookeeperRelay::connect(BrokerId to, const std::string& listener, Duration timeout,
+                             Connected done) {
   const Key key{to, static_cast<int64_t>(ports_.random.next())};
   Channel& channel = *(channels_[key] = std::make_shared<Channel>(ports_.loop, key));
   channel.connected = std::move(done);
@@ -142,12 +143,12 @@ void Relay::connect(BrokerId to, const std::string& listener, Duration timeout, 
   send(channel, SegmentKind::open, listener);
 }
 
-void Relay::on_packet(BrokerId from, std::string_view packet) {
+void ZookeeperRelay::on_packet(BrokerId from, std::string_view packet) {
   if (packet.empty() && listeners_.on_ping) listeners_.on_ping(from);
   for (const RelaySegment& segment : parse_relay_packet(packet)) on_segment(from, segment);
 }
 
-void Relay::on_segment(BrokerId from, const RelaySegment& segment) {
+void ZookeeperRelay::on_segment(BrokerId from, const RelaySegment& segment) {
   const auto found = channels_.find({from, segment.stream});
   if (found == channels_.end()) {
     if (segment.kind == SegmentKind::open && accepts_streams_ && channels_.size() < kStreamsMax)
@@ -173,7 +174,7 @@ void Relay::on_segment(BrokerId from, const RelaySegment& segment) {
 }
 
 // If the other broker fails, connections.max.idle.ms ends the channel.
-void Relay::accept(const Key& key, const std::string& listener) {
+void ZookeeperRelay::accept(const Key& key, const std::string& listener) {
   Channel& channel = *(channels_[key] = std::make_shared<Channel>(ports_.loop, key));
   channel.received = 1;
   const auto on_connected = [this, &channel](Result<std::unique_ptr<Stream>> stream) {
@@ -185,7 +186,7 @@ void Relay::accept(const Key& key, const std::string& listener) {
   ports_.connect_to_self(listener, channel.scope.bind(on_connected));
 }
 
-void Relay::forward_requests(Channel& channel) {
+void ZookeeperRelay::forward_requests(Channel& channel) {
   if (!channel.writing.empty()) return;
   const std::optional<size_t> whole = size_of_whole_requests(channel.input);
   if (!whole) return close(channel, kNotRelayed);
@@ -199,7 +200,7 @@ void Relay::forward_requests(Channel& channel) {
   }));
 }
 
-void Relay::forward_responses(Channel& channel) {
+void ZookeeperRelay::forward_responses(Channel& channel) {
   const auto on_read = [this, &channel](const Result<size_t>& count) {
     if (!count || *count == 0) return close(channel, "the listener has closed the connection");
     if (send(channel, SegmentKind::data, text_of(Bytes(channel.reading).first(*count))))
@@ -208,7 +209,7 @@ void Relay::forward_responses(Channel& channel) {
   channel.listener->read_some(channel.reading, channel.scope.bind(on_read));
 }
 
-bool Relay::send(Channel& channel, SegmentKind kind, std::string_view payload) {
+bool ZookeeperRelay::send(Channel& channel, SegmentKind kind, std::string_view payload) {
   do {
     const std::string_view part = payload.substr(0, RelaySegment::kPayloadMax);
     payload.remove_prefix(part.size());
@@ -222,7 +223,7 @@ bool Relay::send(Channel& channel, SegmentKind kind, std::string_view payload) {
   return true;
 }
 
-void Relay::close(Channel& channel, const std::string& cause) {
+void ZookeeperRelay::close(Channel& channel, const std::string& cause) {
   const Key key = channel.key;
   channel.end =
       Error{ErrorCode::NETWORK_EXCEPTION, "relaying to broker " + std::to_string(key.first.value) +

@@ -20,7 +20,7 @@ namespace quokka {
 // accept only control requests and those of transaction coordinators, never records.
 //
 // RelaySubsystem owns it and calls it on the coordination loop. Its streams may outlive it.
-class Relay final : public ZookeeperListener {
+class ZookeeperRelay final : public ZookeeperListener {
  public:
   using Connected = Function<void(Result<std::unique_ptr<Stream>>)>;
   struct Ports {
@@ -38,10 +38,10 @@ class Relay final : public ZookeeperListener {
   static constexpr size_t kBufferedBytesMax = size_t{128} << 20;  // for each stream
 
   // The references must outlive this object.
-  Relay(BrokerId self, Ports ports);
-  ~Relay();
-  Relay(const Relay&) = delete;
-  Relay& operator=(const Relay&) = delete;
+  ZookeeperRelay(BrokerId self, Ports ports);
+  ~ZookeeperRelay();
+  ZookeeperRelay(const ZookeeperRelay&) = delete;
+  ZookeeperRelay& operator=(const ZookeeperRelay&) = delete;
 
   void set_listeners(Listeners listeners) { listeners_ = std::move(listeners); }
   // Starts the relay, and repeats what has failed. Call it regularly.

@@ -16,7 +16,7 @@ std::string relay_inbox_path(BrokerId receiver);
 void warn_of_relay_failure(const std::string& path, ZkOutcome outcome);
 
 // Deletes each packet after it has read it, which tells the sender that this broker is alive. A
-// packet can be delivered twice. Relay owns it and calls it on the coordination loop.
+// packet can be delivered twice. ZookeeperRelay owns it and calls it on the coordination loop.
 class RelayInbox final : public ZookeeperListener {
  public:
   using OnPacket = Function<void(BrokerId sender, std::string_view packet)>;

@@ -14,7 +14,7 @@ namespace quokka {
 
 // Each receiver has at most one packet of this broker, in an ephemeral znode. Segments that arrive
 // meanwhile share the next packet, which bounds the load on ZooKeeper. They keep their order, but
-// can be lost or duplicated. Relay owns it and calls it on the coordination loop.
+// can be lost or duplicated. ZookeeperRelay owns it and calls it on the coordination loop.
 class RelayOutbox final : public ZookeeperListener {
  public:
   // `is_taken` is false if ping() has found that the receiver has not deleted its packet yet.

@@ -109,10 +109,11 @@ class RelayTest : public ::testing::Test {
   std::array<uint8_t, 50'000> buffer_{};
   bool has_failed_ = false;
   std::unique_ptr<Stream> stream_;  // It outlives its relay.
-  Relay sender_{BrokerId(1), {loop_, sender_session_, random_, {}}};
-  Relay receiver_{
+  ZookeeperRelay sender_{BrokerId(1), {loop_, sender_session_, random_, {}}};
+  ZookeeperRelay receiver_{
       BrokerId(2),
-      {loop_, receiver_session_, random_, [this](const std::string&, Relay::Connected done) {
+      {loop_, receiver_session_, random_,
+       [this](const std::string&, ZookeeperRelay::Connected done) {
          done(std::unique_ptr<Stream>(std::make_unique<EchoStream>(loop_, received_)));
        }}};
 };
