@@ -1,5 +1,7 @@
 #include "broker/peers/peer_router.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "coord/relay/relay.h"
@@ -84,20 +86,26 @@ void PeerRouter::RoutedStreams::connect(const std::string& host, uint16_t port, 
     std::exchange(route->on_connected, nullptr)(std::move(result));
   };
   const ClusterViewPtr view = router_.ports_.view.get();
-  for (const BrokerId id : router_.relayed_) {
-    if (!view->is_live(id)) continue;
-    for (const Endpoint& each : view->broker(id)->endpoints)
-      if (each.host == host && each.port == port)
-        return router_.ports_.relay.connect(id, each.listener, timeout, on_connected);
-  }
+  for (const BrokerView& broker : view->brokers())
+    for (const Endpoint& each : broker.endpoints)
+      if (each.host == host && each.port == port && router_.is_relayed(broker.id))
+        return router_.ports_.relay.connect(broker.id, each.listener, timeout, on_connected);
   direct_.connect(host, port, timeout, on_connected);
 }
 
 void PeerRouter::set_relayed(std::set<BrokerId> brokers) {
-  for (const BrokerId id : brokers)
-    if (relayed_.erase(id) == 0) reconnect(id);
-  for (const BrokerId id : relayed_) reconnect(id);
-  relayed_ = std::move(brokers);
+  std::vector<BrokerId> changed;
+  {
+    const MutexLock lock(mutex_);
+    std::ranges::set_symmetric_difference(brokers, relayed_, std::back_inserter(changed));
+    relayed_ = std::move(brokers);
+  }
+  for (const BrokerId id : changed) reconnect(id);
+}
+
+bool PeerRouter::is_relayed(BrokerId broker) const {
+  const MutexLock lock(mutex_);
+  return relayed_.contains(broker);
 }
 
 void PeerRouter::reconnect(BrokerId broker) {

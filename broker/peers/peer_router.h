@@ -7,6 +7,7 @@
 #include <string>
 
 #include "coord/view/cluster_view.h"
+#include "protocol/base/mutex.h"
 #include "protocol/base/scope.h"
 #include "protocol/client/stream.h"
 
@@ -34,8 +35,11 @@ class PeerRouter {
   Streams& inter_broker() { return inter_broker_; }
   Streams& control_plane() { return control_plane_; }
   ZookeeperRelay& relay() const { return ports_.relay; }
+  Loop& loop() const { return ports_.loop; }
 
-  void set_relayed(std::set<BrokerId> brokers);
+  void set_relayed(std::set<BrokerId> brokers) EXCLUDES(mutex_);
+  // Any thread may call this method.
+  bool is_relayed(BrokerId broker) const EXCLUDES(mutex_);
   // Fails the streams and the connection attempts to this broker.
   void reconnect(BrokerId broker);
 
@@ -55,7 +59,8 @@ class PeerRouter {
 
   const Ports ports_;
   RoutedStreams inter_broker_, control_plane_;
-  std::set<BrokerId> relayed_;
+  mutable Mutex mutex_;
+  std::set<BrokerId> relayed_ GUARDED_BY(mutex_);
   // A route is found by its address, because the controller connects before its view has a broker.
   std::map<std::pair<std::string, int32_t>, std::vector<std::weak_ptr<Route>>> routes_;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/log/log_directories.h"
+#include "broker/peers/peer_router.h"
 #include "broker/topics/topic_creation.h"
 #include "protocol/base/topic_name.h"
 
@@ -44,8 +45,13 @@ ShareStateRouter::Ports router_ports(NodeContext& context, ShareCoordinator& coo
         kShareGroupStateTopic, {broker, "localhost", broker + "-share-state"});
   };
   const auto& features = context.services().get<const Kafka4Features>();
-  return {std::move(networks), context.view(), coordinator,
-          features.offered,    features.gate,  create_topic};
+  return {std::move(networks),
+          context.view(),
+          coordinator,
+          features.offered,
+          features.gate,
+          create_topic,
+          &context.services().get<PeerRouter>()};
 }
 
 }  // namespace

@@ -11,11 +11,21 @@ namespace {
 
 using SegmentKind = RelaySegment::Kind;
 
-constexpr std::array kRelayedApis{ApiKey::API_VERSIONS,          ApiKey::LEADER_AND_ISR,
-                                  ApiKey::STOP_REPLICA,          ApiKey::UPDATE_METADATA,
-                                  ApiKey::PREPARE_LEADER_CHANGE, ApiKey::ALTER_PARTITION,
-                                  ApiKey::CONTROLLED_SHUTDOWN,   ApiKey::ALLOCATE_PRODUCER_IDS,
-                                  ApiKey::ADD_PARTITIONS_TO_TXN, ApiKey::WRITE_TXN_MARKERS};
+constexpr std::array kRelayedApis{ApiKey::API_VERSIONS,
+                                  ApiKey::LEADER_AND_ISR,
+                                  ApiKey::STOP_REPLICA,
+                                  ApiKey::UPDATE_METADATA,
+                                  ApiKey::PREPARE_LEADER_CHANGE,
+                                  ApiKey::ALTER_PARTITION,
+                                  ApiKey::CONTROLLED_SHUTDOWN,
+                                  ApiKey::ALLOCATE_PRODUCER_IDS,
+                                  ApiKey::ADD_PARTITIONS_TO_TXN,
+                                  ApiKey::WRITE_TXN_MARKERS,
+                                  ApiKey::INITIALIZE_SHARE_GROUP_STATE,
+                                  ApiKey::READ_SHARE_GROUP_STATE,
+                                  ApiKey::WRITE_SHARE_GROUP_STATE,
+                                  ApiKey::DELETE_SHARE_GROUP_STATE,
+                                  ApiKey::READ_SHARE_GROUP_STATE_SUMMARY};
 constexpr char kNotRelayed[] = "requests of this API are not relayed";
 constexpr size_t kResponseReadBytes = size_t{16} << 10;
 

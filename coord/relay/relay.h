@@ -17,7 +17,7 @@ namespace quokka {
 // A relayed stream behaves like a TCP connection to a listener of the other broker, which connects
 // to that listener itself and forwards the bytes. As with TCP, connect() completes only after that
 // connection exists, so the order of connections (protocol/base/sender.h) still holds. Both ends
-// accept only control requests and those of transaction coordinators, never records.
+// accept only control requests and those of transaction and share coordinators, never records.
 //
 // RelaySubsystem owns it and calls it on the coordination loop. Its streams may outlive it.
 class ZookeeperRelay final : public ZookeeperListener {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/peers/peer_router.h"
 #include "broker/queues/state/share_state_requests.h"
 #include "protocol/base/topic_name.h"
 
@@ -14,6 +15,7 @@ using Kind = ShareStateOperation::Kind;
 
 // With more partitions than the default, some share a connection.
 constexpr size_t kLanes = 50;
+constexpr size_t kRelayLanes = 4;
 constexpr Duration kBackoffMin = Duration::millis(5), kBackoffMax = Duration::millis(200);
 constexpr Duration kBackoffNotOffered = Duration::seconds(2);
 
@@ -51,6 +53,9 @@ ShareStateRouter::ShareStateRouter(Settings settings, Ports ports)
     const Network& network = ports_.networks[i % ports_.networks.size()];
     lanes_.emplace_back(network.loop, network.streams, ports_.view, settings_.link);
   }
+  for (size_t i = 0; ports_.peers != nullptr && i < share_state_router::kRelayLanes; ++i)
+    relay_lanes_.emplace_back(ports_.peers->loop(), ports_.peers->inter_broker(), ports_.view,
+                              settings_.link);
 }
 
 void ShareStateRouter::initialize(SharePartitionKey key, int32_t state_epoch, Offset start,
@@ -132,7 +137,9 @@ void ShareStateRouter::attempt(Pending pending) {
 }
 
 void ShareStateRouter::send_to(BrokerId coordinator, PartitionIndex partition, Pending pending) {
-  BrokerClient& lane = lanes_[static_cast<size_t>(partition.value) % lanes_.size()];
+  auto& lanes =
+      ports_.peers != nullptr && ports_.peers->is_relayed(coordinator) ? relay_lanes_ : lanes_;
+  BrokerClient& lane = lanes[static_cast<size_t>(partition.value) % lanes.size()];
   Task send_now = [this, &lane, coordinator, partition, pending = std::move(pending)]() mutable {
     if (!lane.has_route(coordinator))
       return retry(std::move(pending), share_state_router::unavailable(

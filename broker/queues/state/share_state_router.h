@@ -15,6 +15,8 @@
 
 namespace quokka {
 
+class PeerRouter;
+
 // Passes each operation at once to its coordinator, by a call if that is on this broker and by a
 // request otherwise, and retries it. A broker responds in the order of a connection's requests, so
 // each partition of __share_group_state has its own connection, and a slow one delays no other.
@@ -39,6 +41,7 @@ class ShareStateRouter final : public ShareStateStore {
     const std::atomic<bool>& is_offered;  // Kafka4Features
     const Kafka4Gate* gate;               // may be null
     std::function<void()> create_topic;   // called on any thread
+    PeerRouter* peers = nullptr;          // Without it, no request crosses a network cut.
   };
 
   ShareStateRouter(Settings settings, Ports ports);
@@ -69,7 +72,8 @@ class ShareStateRouter final : public ShareStateStore {
 
   const Settings settings_;
   const Ports ports_;
-  std::deque<BrokerClient> lanes_;  // each is used only on its loop
+  std::deque<BrokerClient> lanes_;        // each is used only on its loop
+  std::deque<BrokerClient> relay_lanes_;  // for coordinators behind a network cut
   std::atomic<size_t> pending_{0};
   std::atomic<bool> is_stopped_{false};
 };

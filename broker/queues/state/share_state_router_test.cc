@@ -1,4 +1,5 @@
 #include "broker/queues/state/share_state_router.h"
+#include "broker/peers/peer_router.h"
 
 #include <gtest/gtest.h>
 
@@ -7,6 +8,8 @@
 #include "broker/journal/partition_journal_log.h"
 #include "broker/peers/testing/scripted_leader.h"
 #include "broker/replica/testing/partition_for_test.h"
+#include "coord/relay/relay.h"
+#include "coord/session/testing/fake_zookeeper.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/read_share_group_state.h"
 #include "protocol/messages/write_share_group_state.h"
@@ -76,6 +79,41 @@ class ShareStateRouterTest : public ::testing::Test {
        is_offered_, nullptr, [this] { ++creations_; }}};
   std::vector<ErrorCode> results_;
 };
+
+TEST_F(ShareStateRouterTest, ReachesACoordinatorBehindACutThroughZookeeper) {
+  give_leadership_to(testing::kTwo);
+  struct Counter final : Random {
+    uint64_t next() override { return ++last; }
+    uint64_t last = 0;
+  } random;
+  FakeZookeeper zookeeper(on_.loop);
+  zookeeper.put("/cluster", std::nullopt);
+  FakeSession session(zookeeper, on_.loop), remote_session(zookeeper, on_.loop);
+  const auto to_listener = [this](const std::string&, auto done) {
+    remote_.connect("b", 9092, Duration::seconds(1), std::move(done));
+  };
+  ZookeeperRelay relay(testing::kOne, {on_.loop, session, random, {}});
+  ZookeeperRelay remote_relay(testing::kTwo, {on_.loop, remote_session, random, to_listener});
+  testing::ScriptedLeader silent(on_.loop);
+  PeerRouter peers({on_.loop, view_, relay, silent, silent});
+  peers.set_relayed({testing::kTwo});
+  ShareStateRouter router({testing::kOne, LinkSettings{"PLAINTEXT", "broker-1"}},
+                          {std::vector(1, ShareStateRouter::Network{on_.loop, silent}), view_,
+                           coordinator_, is_offered_, nullptr, [] {}, &peers});
+  const auto run = [&] {
+    for (int i = 0; i < 10; ++i) {
+      relay.tick();
+      remote_relay.tick();
+      wait(100);
+    }
+  };
+  run();
+  router.write(key(0), {1, LeaderEpoch(2), Offset(3), 4, {}}, note());
+  run();
+  respond(ErrorCode::NONE);
+  run();
+  EXPECT_EQ(results_, std::vector{ErrorCode::NONE});
+}
 
 TEST_F(ShareStateRouterTest, CreatesTheTopicAndCallsALocalCoordinatorDirectly) {
   give_leadership_to(kNoLeader);
