@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "broker/peers/authentication_finding.h"
-#include "coord/failover/witness_ring.h"
 
 namespace quokka {
 namespace failover_findings {
@@ -64,12 +63,11 @@ std::string obstacle_to_failover(const BrokerView& broker, const FailoverFacts& 
   if (!facts.is_on) return "quokka.failover.silence.ms is -1";
   if (members == 0) return "the controller runs Apache Kafka or an earlier release of Quokka";
   if (!broker.has_heartbeats) return "it runs Apache Kafka or an earlier release of Quokka";
-  if (std::cmp_less_equal(members, kWitnessesNeeded))
-    return "fast failover needs three live brokers that send heartbeats";
+  if (members == 1) return "no other live broker sends heartbeats";
   const auto accusation = facts.accusations.find(broker.id);
   if (accusation == facts.accusations.end() || is_confirmed(accusation->second)) return "";
   return "only " + brokers_text(accusation->second.witnesses) +
-         " reports it as failed, and a failover needs two witnesses";
+         " reports it as failed, and a failover needs two witnesses or a check through ZooKeeper";
 }
 
 }  // namespace

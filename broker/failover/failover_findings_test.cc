@@ -129,9 +129,11 @@ TEST_F(FailoverFindings, AProbationIsShownWhileItsBrokerIsLive) {
 
 TEST_F(FailoverFindings, TheLackOfFastFailoverIsMentionedOnlyForASilentBroker) {
   brokers_.resize(2);
+  brokers_[0].has_heartbeats = false;
   EXPECT_TRUE(findings().empty());
   find_silent(2);
-  EXPECT_THAT(only_finding().cause, HasSubstr("needs three live brokers"));
+  EXPECT_THAT(only_finding().cause, HasSubstr("no other live broker sends heartbeats"));
+  brokers_[0].has_heartbeats = true;
   brokers_[1].has_heartbeats = false;
   EXPECT_THAT(only_finding().cause, HasSubstr("because it runs Apache Kafka"));
   brokers_[0].has_heartbeats = false;

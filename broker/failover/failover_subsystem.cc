@@ -7,6 +7,7 @@
 #include "broker/failover/failover_findings.h"
 #include "broker/peers/peer_router.h"
 #include "broker/peers/replica_fetchers.h"
+#include "broker/replica/leader.h"
 #include "broker/replica/replica_table.h"
 #include "coord/controller/runner.h"
 #include "coord/failover/depose_controller.h"
@@ -36,6 +37,9 @@ FailoverSubsystem::FailoverSubsystem(NodeContext& context)
            [this](PartitionLeaders leaders) {
              scope_.post(
                  [this, leaders = std::move(leaders)] { replaced_leaders_.on_leaders(leaders); });
+           },
+           [this](BrokerId id) {
+             scope_.post([this, id] { heartbeats_.on_request_without_zookeeper(id); });
            }}),
       heartbeats_(
           context, responder_,
@@ -43,7 +47,10 @@ FailoverSubsystem::FailoverSubsystem(NodeContext& context)
              update_routes();
              publish_reports();
            },
-           [this](PartitionLeaders leaders) { replaced_leaders_.on_leaders(std::move(leaders)); }}),
+           [this](PartitionLeaders leaders) { replaced_leaders_.on_leaders(std::move(leaders)); },
+           [this](std::vector<BrokerId> peers) {
+             if (is_running_) replaced_leaders_.on_silent_peers(std::move(peers));
+           }}),
       hung_disks_({context.loop(), context.pool(), context.ports().disk,
                    context.services().get<LogDirectories>()},
                   [this](bool has_recovered) {
@@ -169,6 +176,11 @@ void FailoverSubsystem::apply_reports() {
   const std::vector<DatedReport> reports =
       timing_.is_on() ? board_.reports() : std::vector<DatedReport>();
   const ClusterViewPtr view = context_.view().get();
+  if (reports != reports_) {
+    reports_ = reports;
+    reports_changed_at_ = now;
+    if (!replica_tick_.is_pending()) plan_replica_tick();
+  }
   heartbeats_.set_has_reports(std::ranges::any_of(
       reports, [](const DatedReport& each) { return each.report.evidence != Evidence::stranded; }));
   const Accusations before = std::exchange(
@@ -199,6 +211,18 @@ void FailoverSubsystem::apply_reports() {
   replaced_leaders_.set_suspected(is_behind_cuts ||
                                   (own != nullptr && own->suspect.is_unreachable));
   depose_suspected_controller();
+}
+
+// A follower that fails just before it joins an ISR causes no LeaderAndIsr request. If the only
+// producer waits for its response, nothing else would advance the high watermark in time.
+void FailoverSubsystem::plan_replica_tick() {
+  replica_tick_.call_at(
+      reports_changed_at_ + Leader::kJoinPatienceMin, [this, covered = reports_changed_at_] {
+        if (!is_running_) return;
+        context_.pool().run(
+            [&replicas = context_.services().get<ReplicaTable>()] { replicas.on_tick(); });
+        if (reports_changed_at_ != covered) plan_replica_tick();
+      });
 }
 
 // Only the witnesses of the controller do this, so that a large cluster does not flood ZooKeeper.

@@ -39,6 +39,7 @@ class FailoverSubsystem final : public Subsystem {
   bool is_worth_reporting(const FailureReport& report) const;
   void publish_reports();
   void apply_reports();
+  void plan_replica_tick();
   void depose_suspected_controller();
 
   NodeContext& context_;
@@ -57,8 +58,10 @@ class FailoverSubsystem final : public Subsystem {
   LeaderChangeClient leader_changes_;
   FailoverLog log_;
   bool is_deposing_ = false;
+  std::vector<DatedReport> reports_;
+  MonoTime reports_changed_at_;
   Scope scope_;
-  Scope::Timer grace_{scope_};
+  Scope::Timer grace_{scope_}, replica_tick_{scope_};
 };
 
 }  // namespace quokka

@@ -59,7 +59,10 @@ void Heartbeats::update(FailoverTiming timing) {
     if (!successors_.empty() && each.has_heartbeats && each.id != context_.self())
       subjects.push_back({each.id, each.registration});
   reachability_.watch(subjects, timing, context_.loop().now());
-  if (subjects.empty()) responder_.set_state(false, {});
+  if (subjects.empty()) {
+    responder_.set_state(false, {});
+    scope_.post([this] { listeners_.on_silent_peers({}); });
+  }
   // A new successor gets a new connection, because Detector needs its first response at once.
   std::erase_if(links_, [&](const auto& each) {
     const auto& [subject, link] = each;
@@ -165,6 +168,8 @@ void Heartbeats::on_result(BrokerId id, Link& link,
     send_after(link.retries.next_delay());
   } else if (result->message.is_stopping) {
     link.is_stopping = true;
+    if (std::ranges::all_of(links_, [](const auto& each) { return each.second->is_stopping; }))
+      context_.services().get<ReplicaTable>().ack_hold().set_has_witnesses(false);
     if (link.is_successor) detector_.on_stopping(id, now);
     reachability_.on_stopping(id);
   } else if (!link.is_successor && error == ErrorCode::NONE && !result->message.has_relay) {
@@ -219,17 +224,21 @@ void Heartbeats::check(MonoTime planned) {
   const BrokerId controller = context_.services().get<ControllerRunner>().controller_id();
   const std::vector<BrokerId> to_ping =
       reachability_.on_check({context_.self(), controller, has_reports_, lag}, planned, now);
-  // Detector asks for additional checks, which must not hasten the count of unread pings.
+  // Reachability counts unread pings, so the additional checks of Detector must not send any.
   if (now < next_ping_round_) return;
   next_ping_round_ = next_multiple(now, timing_.heartbeat_interval());
   for (const BrokerId id : to_ping) context_.services().get<PeerRouter>().relay().ping(id);
   const Duration patience{timing_.silence.us / 2};
   lacks_zookeeper_ = zookeeper_.is_silent_for(patience);
   std::vector<BrokerId> lost = reachability_.late_peers(timing_.silence + lag, now);
-  // A broker that cannot take its roles holds up their partitions, as one behind a cut does.
+  // A broker whose LeaderAndIsr request waits for ZooKeeper blocks the partitions in it. It lists
+  // itself, so that its peers report it as absent.
   const bool is_blocked = context_.services().get<ControlRequests>().waits_for_zookeeper();
   if (is_blocked) lost.push_back(context_.self());
   responder_.set_state(lacks_zookeeper_, std::move(lost));
+  listeners_.on_silent_peers(lacks_zookeeper_
+                                 ? reachability_.possible_successors(timing_.silence + lag, now)
+                                 : std::vector<BrokerId>());
   zookeeper_.probe(responder_.take_has_reports() || is_blocked ||
                    !reachability_.late_peers(patience, now).empty());
 }

@@ -24,10 +24,11 @@ namespace quokka {
 // request in flight. FailoverSubsystem owns this object and calls it on the coordination loop.
 class Heartbeats {
  public:
-  // They never run within a call.
+  // These callbacks run in tasks of their own, and never within a call to this object.
   struct Listeners {
     Task on_losses;  // after losses() has changed
     Function<void(PartitionLeaders)> on_leaders;
+    Function<void(std::vector<BrokerId>)> on_silent_peers;  // see BrokerIsolation
   };
 
   Heartbeats(NodeContext& context, HeartbeatResponder& responder, Listeners listeners);
@@ -39,6 +40,9 @@ class Heartbeats {
     return std::ranges::count(successors_, broker) > 0;
   }
   void on_busy(BrokerId id);
+  void on_request_without_zookeeper(BrokerId id) {
+    reachability_.on_request_without_zookeeper(id, context_.loop().now());
+  }
   // Does nothing if this broker does not watch `broker`.
   void on_controlled_shutdown(const Incarnation& broker);
   const std::vector<Detector::Loss>& losses() const { return losses_; }

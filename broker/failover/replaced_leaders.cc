@@ -7,6 +7,8 @@
 #include "broker/control/control_requests.h"
 #include "broker/control/coordinator_events.h"
 #include "broker/replica/replica_control.h"
+#include "coord/causes/problem.h"
+#include "coord/failover/witness_ring.h"
 #include "coord/znodes/failure_report.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
@@ -174,6 +176,32 @@ void ReplacedLeaders::on_leaders(PartitionLeaders leaders) {
   Services& services = context_.services();
   services.get<ControlRequests>().run_without_zookeeper(
       [&services, leaders = std::move(leaders)] { adopt_leaders(services, leaders); });
+}
+
+void ReplacedLeaders::on_silent_peers(std::vector<BrokerId> peers) {
+  const MonoTime now = context_.loop().now();
+  isolated_at_ = peers.empty() ? std::nullopt : std::optional(isolated_at_.value_or(now));
+  const Duration session_timeout = Duration::millis(context_.config().zookeeper_session_timeout_ms);
+  const bool is_recent = isolated_at_ && now - *isolated_at_ < session_timeout;
+  // If only a few peers are silent, they have probably failed while ZooKeeper is down.
+  if (isolated_at_ && !is_recent && peers.size() <= suspects_max(context_.view().get()->brokers()))
+    peers.clear();
+  const BrokerIsolation next{std::move(peers), is_recent};
+  if (next == isolation_) return;
+  isolation_ = next;
+  if (next.silent_peers.empty())
+    log_info("This broker no longer rejects writes because of its isolation");
+  else
+    log_warn(
+        "This broker is isolated: it gets no response from ZooKeeper or from {}, and may have been "
+        "replaced. It rejects writes to partitions that have {} there",
+        brokers_text(next.silent_peers),
+        is_recent ? "an in-sync follower" : "all in-sync followers");
+  context_.services().get<ControlRequests>().run_without_zookeeper(
+      [&replicas = context_.services().get<ReplicaTable>(), next] {
+        for (const PartitionPtr& partition : replicas.all())
+          partition->control().on_isolation(next);
+      });
 }
 
 void ReplacedLeaders::forget_all() {

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "broker/peers/leader_news.h"
+#include "broker/replica/broker_isolation.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/session/zookeeper_session.h"
 
@@ -28,6 +30,8 @@ class ReplacedLeaders final : public ZookeeperListener {
   void set_suspected(bool is_suspected);
   // Applies the leaders that a peer has sent, because this broker has lost ZooKeeper.
   void on_leaders(PartitionLeaders leaders);
+  // Call it regularly with BrokerIsolation::silent_peers. It passes each change to the replicas.
+  void on_silent_peers(std::vector<BrokerId> peers);
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
@@ -41,6 +45,8 @@ class ReplacedLeaders final : public ZookeeperListener {
 
   NodeContext& context_;
   ZookeeperSession& session_;
+  BrokerIsolation isolation_;
+  std::optional<MonoTime> isolated_at_;
   bool is_listing_ = false;
   std::map<std::string, TopicPartition> watched_;  // by the path of the state znode
   std::map<std::string, States> found_;            // by topic; they name another leader

@@ -1,4 +1,4 @@
-// Notices the loss of ZooKeeper long before its client does.
+// Detects within a second that ZooKeeper has stopped responding.
 #pragma once
 
 #include <optional>
@@ -11,8 +11,8 @@
 
 namespace quokka {
 
-// The client gives up a silent server only after two thirds of the session timeout. Heartbeats owns
-// this object and calls it on the coordination loop.
+// The ZooKeeper client reports a silent server only after two thirds of the session timeout.
+// Heartbeats owns this object and calls it on the coordination loop.
 class ZookeeperProbe {
  public:
   // The references must outlive this object.

@@ -21,6 +21,7 @@ void HeartbeatResponder::respond_to(const PeerHeartbeatRequest& request, CallPtr
     listeners_.on_leaders({request.leaders.begin(), request.leaders.end()});
   const Duration wait = Duration::millis(request.wait_ms);
   const BrokerId sender = request.leaders_wanted_by;
+  if (sender.value >= 0) listeners_.on_request_without_zookeeper(sender);
   const int64_t revision = request.leaders_revision;
   Loop& loop = call->loop();
   uint64_t number = 0;

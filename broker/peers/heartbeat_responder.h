@@ -27,6 +27,7 @@ class HeartbeatResponder {
     std::function<void(BrokerId)> on_busy;  // see BusyNotices
     std::function<void(BrokerId, BrokerEpoch)> on_controlled_shutdown;
     std::function<void(PartitionLeaders)> on_leaders{};
+    std::function<void(BrokerId)> on_request_without_zookeeper{};
   };
 
   // The view must outlive this object.

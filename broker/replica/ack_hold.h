@@ -1,6 +1,7 @@
 // Decides when acks=1 must wait for replication because this broker may be losing its leaderships.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 
@@ -24,7 +25,7 @@ class AckHold {
     silence_us_ = silence.us;
     // A hold that began with a longer silence is shortened.
     if (until_us_ > now.us + 2 * silence.us) begin(now);
-    if (cut_until_us_ > now.us + 2 * silence.us) on_cut(now);
+    cut_until_us_ = std::min<int64_t>(cut_until_us_, now.us + 2 * silence.us);
     session_timeout_us_ = session_timeout.us;
   }
   // A witness's heartbeat has arrived. If it comes after a gap, it begins a hold itself.
@@ -46,11 +47,18 @@ class AckHold {
   // Holds acks=1 for twice the silence.
   void begin(MonoTime now) { until_us_ = now.us + 2 * silence_us_; }
   // A follower may have been cut from this broker, and may take over. This holds only acks=1.
-  void on_cut(MonoTime now) { cut_until_us_ = now.us + 2 * silence_us_; }
+  void on_cut(MonoTime now) {
+    cut_until_us_ = std::max<int64_t>(cut_until_us_, now.us + 2 * silence_us_);
+  }
   MonoTime cut_hold_end() const { return {cut_until_us_}; }
+  // A follower that delays such a hold for this long leaves the ISR, even below the minimum. The
+  // controller would have moved the leadership by then if another replica could use it.
+  Duration cut_lag_max() const { return {6 * silence_us_}; }
 
-  // Without witnesses, as with fewer than three live brokers, this broker cannot be suspected.
-  void set_has_witnesses(bool has_witnesses) { has_witnesses_ = has_witnesses; }
+  // The only live broker has no witnesses. It cannot be suspected, and expects no heartbeats.
+  void set_has_witnesses(bool has_witnesses) {
+    if (has_witnesses_.exchange(has_witnesses) && !has_witnesses) last_heartbeat_us_ = kNone;
+  }
   // Takes the interval of each heartbeat, which depends on its sender's quokka.failover.silence.ms.
   void on_heartbeat_interval(Duration interval) {
     if (interval.us == 0) return;  // the first heartbeat of a connection does not wait

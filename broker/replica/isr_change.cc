@@ -36,6 +36,8 @@ StateChange describe_isr_change(const TopicPartition& partition, BrokerId self,
     change.cause = "broker " + broker_list(added) + " caught up with the leader";
   } else if (std::ranges::all_of(removed, [&](BrokerId id) { return leader.is_fuller(id); })) {
     change.cause = "the log directory of broker " + broker_list(removed) + " is full";
+  } else if (before.is_for_cut) {
+    change.cause = "broker " + broker_list(removed) + " delayed acks=1 writes during a network cut";
   } else {
     change.cause = fmt::format("broker{} {} did not catch up within replica.lag.time.max.ms={}",
                                removed.size() == 1 ? "" : "s", broker_list(removed),

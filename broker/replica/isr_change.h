@@ -15,6 +15,7 @@ struct BeforeIsrChange {
   Offset log_end;
   MonoTime now;
   WallTime wall_now;
+  bool is_for_cut = false;  // of the proposal
 };
 
 // `leader` has the new ISR already. The figures have the form that Kafka logs.

@@ -78,9 +78,8 @@ bool Leader::is_caught_up(const Follower& follower, MonoTime now) const {
 // with a fetch that comes a lag time after the rejection, so that a follower whose fetches are slow can still join.
 // Any follower can fail or be cut off just before it would join, and the controller removes only members of the ISR.
 bool Leader::may_have_died(const Follower& follower, MonoTime now) const {
-  constexpr Duration kPatienceMin = Duration::seconds(5);
   const Duration lag = follower.last_fetch - follower.last_caught_up;
-  if (now - follower.last_fetch > std::max(kPatienceMin, lag + lag)) return true;
+  if (now - follower.last_fetch > std::max(kJoinPatienceMin, lag + lag)) return true;
   if (follower.refused_until == MonoTime{} || follower.last_fetch - follower.refused_until > settings_.replica_lag_max) return false;
   return follower.last_fetch < follower.refused_until || now - follower.last_fetch > kRefusalPause;
 }
@@ -258,7 +257,7 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
   return effects;
 }
 
-Leader::Effects Leader::on_tick(MonoTime now) {
+Leader::Effects Leader::on_tick(MonoTime now, std::optional<Duration> cut_lag_max) {
   Effects effects;
   // A follower that has stopped fetching need not become a receiver if an ISR of two or more has committed all records that it fetched.
   for (auto& [id, follower] : followers_) {
@@ -271,7 +270,12 @@ Leader::Effects Leader::on_tick(MonoTime now) {
       const auto follower = followers_.find(id);
       if (id == self_ || (follower != followers_.end() && is_caught_up(follower->second, now))) isr.push_back(id);
     }
+    const size_t behind_cut = std::erase_if(isr, [&](BrokerId id) {
+      return cut_lag_max && id != self_ && followers_.at(id).log_end != log_end_ &&
+             now - std::max(followers_.at(id).last_caught_up, followers_.at(id).last_fetch) > *cut_lag_max;
+    });
     effects.propose = isr.size() < committed_.isr.size() ? propose(std::move(isr), std::nullopt) : adjust_isr(now);
+    if (behind_cut > 0) effects.propose->is_for_cut = pending_->is_for_cut = true;
   }
   effects.high_watermark = advance_high_watermark(now);  // a replica that was about to join may have stopped counting
   return effects;

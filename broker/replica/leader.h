@@ -38,6 +38,7 @@ struct IsrProposal {
   int32_t min_insync_replicas = 0;       // an ISR of this size ends the eligibility of other replicas
   Offset shared_end{};                   // the log end offset, or -1 if `receivers` is not reported
   std::vector<BrokerId> receivers{};     // see Eligibility
+  bool is_for_cut = false;               // It removes followers because of the `cut_lag_max` of Leader::on_tick().
 
   // Sent again it is the same.
   bool operator==(const IsrProposal& other) const {
@@ -79,6 +80,9 @@ class Leader {
     bool operator==(const Effects&) const = default;
   };
 
+  // The high watermark waits at least this long for the next fetch of a follower that is about to join the ISR.
+  static constexpr Duration kJoinPatienceMin = Duration::seconds(5);
+
   Leader(const Start& start, Settings settings, MonoTime now);
   // This broker led the partition before under an older epoch: what it knows of the lives of brokers counts on. Where their logs end does not, for
   // another leader may have had them truncate meanwhile; each follower tells it anew.
@@ -95,7 +99,8 @@ class Leader {
   Effects on_isr_written(const IsrProposal& proposal, ProposalOutcome outcome, const std::optional<CommittedPartitionState>& answer,
                          MonoTime now);
   // Every replica_lag_max / 2: replicas that lag leave the in-sync set.
-  Effects on_tick(MonoTime now);
+  // While acks=1 waits because of a network cut, so do those that have not fetched for `cut_lag_max`.
+  Effects on_tick(MonoTime now, std::optional<Duration> cut_lag_max = std::nullopt);
   // The TermStamp of the role is on disk. The next event advances the high watermark.
   void on_stamp_stored() { awaits_stamp_ = false; }
   Effects on_settings(Settings settings, MonoTime now);

@@ -115,6 +115,35 @@ TEST_F(LeaderChangeTest, W4ALeaderThatIsCutOffHoldsForASessionTimeout) {
   EXPECT_FALSE(waits());
 }
 
+TEST_F(LeaderChangeTest, W5AnIsolatedLeaderSendsItsClientsOn) {
+  ASSERT_TRUE(produce().ok());
+  replicate(1);
+  ASSERT_TRUE(produce().ok());
+  const auto consume = [this](int64_t offset) {
+    Partition::Read read;
+    read.offset = Offset(offset);
+    return partition()->read(read).code();
+  };
+  partition()->control().on_isolation({{kTwo}, true});
+  EXPECT_EQ(acks, (std::vector{ErrorCode::NONE, ErrorCode::NOT_LEADER_OR_FOLLOWER}));
+  EXPECT_EQ(produce(false).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(consume(0), ErrorCode::NONE);
+  EXPECT_EQ(consume(1), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  partition()->control().on_isolation({{kTwo}, false});
+  EXPECT_EQ(produce(false).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(consume(1), ErrorCode::NONE);
+  partition()->control().on_isolation({{kThree}, true});
+  EXPECT_TRUE(produce(false).ok());
+}
+
+TEST_F(LeaderChangeTest, AnIsolatedLeaderWithAFollowerResumesAfterASessionTimeout) {
+  ASSERT_EQ(become(kOne, 1, {kOne, kTwo, kThree}), ErrorCode::NONE);
+  partition()->control().on_isolation({{kThree}, true});
+  EXPECT_FALSE(produce(false).ok());
+  partition()->control().on_isolation({{kThree}, false});
+  EXPECT_TRUE(produce(false).ok());
+}
+
 TEST_F(LeaderChangeTest, ALowerSilenceShortensAHold) {
   table->ack_hold().set_times(Duration::seconds(3600), Duration::seconds(18), loop.now());
   table->ack_hold().begin(loop.now());

@@ -70,6 +70,7 @@ class ParkedRequests {
   void release_all(ErrorCode error, ReleasedRequests& released);
 
   bool has_commits() const { return !commits_.empty(); }
+  bool has_holds() const { return !held_.empty(); }
   bool has_deletions() const { return !deletions_.empty(); }
   size_t ack_count() const { return commits_.size() + held_.size() + flushes_.size(); }
   size_t fetch_count() const { return consumers_.size() + followers_.size(); }

@@ -203,6 +203,19 @@ bool PartitionMonitor::step_down(BrokerId leader, LeaderEpoch epoch) {
   return true;
 }
 
+void PartitionMonitor::on_isolation(const BrokerIsolation& isolation) {
+  Afterwards after;
+  {
+    StateLock lock(*log_->mutex);
+    if (!leading()) return;
+    const bool is_blocked = guard_on("W5") && isolation.blocks(leading()->committed().isr);
+    leadership()->is_isolated = is_blocked;
+    leadership()->redirects_consumers = is_blocked && isolation.is_recent;
+    if (is_blocked) parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
+  }
+  perform(std::move(after));
+}
+
 void PartitionMonitor::stop(ErrorCode for_waiters) {
   Afterwards after;
   {
@@ -279,7 +292,7 @@ Result<Partition::AppendPermit> PartitionMonitor::permit_append(int16_t acks, co
 AppendAdmission::Facts PartitionMonitor::admission_facts(LeaderEpoch epoch) const {
   const Log& log = *log_->log;
   return {.leader = epoch == leader_epoch_ ? leading() : nullptr,
-          .is_confirmed = is_confirmed_,
+          .is_confirmed = is_confirmed_ && !(leading() && std::get<Leadership>(role_).is_isolated),
           .is_offline = log.files().fenced(),
           .is_disk_full = log.files().health()->space().level() != SpaceLevel::ample,
           .min_insync_replicas = log.config()->min_insync_replicas,
@@ -364,6 +377,8 @@ void PartitionMonitor::await_ack(Append& append, Afterwards& after) {
     append.result->waits = true;
     return ParkedRequests::Ack{required, give_up, std::move(append.on_done)};
   };
+  // The isolation has begun during the write.
+  if (!is_committed && leadership()->is_isolated) return after.released.acks.push_back({take_ack({}).done, ErrorCode::NOT_LEADER_OR_FOLLOWER});
   if (append.terms.ack_when == AckWhen::committed) {
     if (!is_committed) parked_.park_until_committed(take_ack(append.terms.give_up));
     return;
@@ -405,6 +420,9 @@ void PartitionMonitor::end_holds() {
     else
       after.end_holds_at = held_acks_.on_timer(surroundings_.clock.now(), log.files().health()->hangs(), leading() && leading()->has_enough_replicas(),
                                                durable_end, after.released);
+    const MonoTime now = surroundings_.clock.now();
+    if (leading() && parked_.has_holds() && now < surroundings_.ack_hold.cut_hold_end())
+      collect(leading()->on_tick(now, surroundings_.ack_hold.cut_lag_max()), after);
   }
   perform(std::move(after));
 }
@@ -504,6 +522,7 @@ Result<Partition::ReadAnswer> PartitionMonitor::read(const Read& read) {
     answer.local_log_start = local_log_start(log);
     answer.end = end_for(read.isolation);
     answer.is_withheld = leading() && leading()->withholds_from(read.replica);
+    if (leading() && leadership()->redirects_consumers && read.isolation != Isolation::log_end && read.offset >= answer.end) return not_leader(name_);
     // Who fetches from a follower by an old word of its leadership must not take the end of its log for that of the partition, and begin anew.
     if (guard_on("H25 e") && !leading() && read.offset > log.log_end())
       return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the log of this follower of " + name_.str() + " ends before the fetch offset"};
@@ -630,7 +649,7 @@ void PartitionMonitor::on_isr_written(const IsrProposal& proposal, ProposalOutco
     StateLock lock(*log_->mutex);
     if (!leading() || proposal.leader_epoch != leader_epoch_) return;
     const BeforeIsrChange before{leading()->committed().isr, leading()->high_watermark(), log_->log->log_end(), surroundings_.clock.now(),
-                                 surroundings_.clock.wall_now()};
+                                 surroundings_.clock.wall_now(), proposal.is_for_cut};
     const bool had_shared_end = leading()->committed().shared_end.value >= 0;
     collect(leading()->on_isr_written(proposal, outcome, answer, before.now), after);
     update_purge_limit();

@@ -40,6 +40,7 @@ class PartitionMonitor final : public Partition,
     bool reassigning;
     std::shared_ptr<const std::atomic<bool>> is_stamp_pending;
     LaggingFollowers lagging{};
+    bool is_isolated = false, redirects_consumers = false;  // see on_isolation()
   };
 
   // Work to perform after the lock is released.
@@ -57,6 +58,7 @@ class PartitionMonitor final : public Partition,
   void suspend_role() override EXCLUDES(*log_->mutex);
   void on_registration_lost() override EXCLUDES(*log_->mutex);
   bool step_down(BrokerId leader, LeaderEpoch epoch) override EXCLUDES(*log_->mutex);
+  void on_isolation(const BrokerIsolation& isolation) override EXCLUDES(*log_->mutex);
   bool hold_acks(MonoTime until, AckCallback replicated) override EXCLUDES(*log_->mutex);
   void stop(ErrorCode for_waiters) override EXCLUDES(*log_->mutex);
   LeaderEpoch leader_epoch() const override EXCLUDES(*log_->mutex);

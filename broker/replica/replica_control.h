@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/replica/broker_isolation.h"
 #include "broker/replica/leader.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/partition_role.h"
@@ -46,6 +47,10 @@ class ReplicaControl {
   // epoch. Requests get NOT_LEADER_OR_FOLLOWER with that leader. It does not wait for a blocked
   // write. Returns false if this replica knows that epoch already.
   virtual bool step_down(BrokerId leader, LeaderEpoch epoch) = 0;
+  // A leader that `isolation` blocks fails its writes with NOT_LEADER_OR_FOLLOWER, until the next
+  // call or role. While the isolation is recent, so do the fetches of consumers that have caught
+  // up.
+  virtual void on_isolation(const BrokerIsolation& isolation) = 0;
   // Prepares a planned leader change: until `until`, acks=1 waits for replication. Returns false if
   // the ISR has all records so far, or if this broker does not lead. Otherwise `replicated` is
   // called once, on any thread, when the ISR has those records or the hold has ended.

@@ -25,13 +25,18 @@ Replicas Maintenance::without_store(const TopicPartition& tp, BrokerId leader,
   return avoided;
 }
 
+bool Maintenance::is_below_minimum(const TopicPartition& tp) const {
+  const PartitionPicture& partition = *picture_.partition(tp);
+  return eligible_ != nullptr && partition.state &&
+         std::ssize(partition.state->isr) <
+             eligible_->estimated_minimum(tp.topic, partition.assignment);
+}
+
 int64_t Maintenance::missing_followers(const TopicPartition& tp, BrokerId leader,
                                        const Replicas& replicas) const {
   if (picture_.suspicions.cuts.empty() || eligible_ == nullptr) return 0;
   const int64_t needed = eligible_->estimated_minimum(tp.topic, picture_.partition(tp)->assignment);
-  // Below the minimum ISR, a leader does not hold acks=1, so a move could lose many records.
-  if (const auto& state = picture_.partition(tp)->state; state && std::ssize(state->isr) < needed)
-    return 0;
+  if (is_below_minimum(tp)) return 0;
   const auto fetches = [&](BrokerId id) {
     return picture_.is_online(id, tp) && can_fetch(picture_, id, tp, leader);
   };
@@ -54,6 +59,11 @@ std::optional<BrokerId> Maintenance::substitute_leader(const TopicPartition& tp,
   if (!may_yield || state.recovering) return std::nullopt;
   Replicas candidates = intersection(picture_.partition(tp)->assignment.replicas, state.isr);
   std::erase_if(candidates, [&](BrokerId id) { return !picture_.is_online(id, tp); });
+  // Below the minimum ISR, a leader does not hold acks=1, so a follower behind a cut may lack many
+  // acknowledged records.
+  if (!picture_.suspicions.cuts.empty() && is_below_minimum(tp) &&
+      !seems_dead(picture_, state.leader, tp))
+    std::erase_if(candidates, [&](BrokerId id) { return is_cut(picture_, id, state.leader); });
   const Replicas avoided = without_store(tp, state.leader, candidates);
   // Replicas outside the ISR count too, because they join it under a leader that they can reach.
   const Replicas& replicas = picture_.partition(tp)->assignment.replicas;
@@ -73,11 +83,11 @@ std::optional<std::string> Maintenance::why_avoided(const TopicPartition& tp, Br
                                                     BrokerId other) const {
   if (picture_.is_suspected(broker, tp) && !picture_.is_suspected(other, tp))
     return picture_.suspect(broker)->cause;
-  if (is_cut(picture_, broker, other)) return "cannot reach broker " + std::to_string(other.value);
   if (const auto& state = picture_.partition(tp)->state; state && other.value >= 0)
     for (const BrokerId id : state->isr)
       if (is_cut(picture_, id, broker))
         return "cannot be reached by broker " + std::to_string(id.value);
+  if (is_cut(picture_, broker, other)) return "cannot reach broker " + std::to_string(other.value);
   const FullReplicas& full = full_disks_.of(tp);
   if (level_of(full, broker) > level_of(full, other)) return "has a full log directory";
   if (store_reports_.of(tp, broker) > std::max(store_reports_.of(tp, other), StoreAccess::usable))

@@ -44,6 +44,7 @@ class Maintenance {
   void replace_leader(const TopicPartition& tp, LeaderAndIsr& proposed, bool is_requested) const;
 
  private:
+  bool is_below_minimum(const TopicPartition& tp) const;
   // Returns how many more of `replicas` would have to reach `leader` for writes with acks=all.
   int64_t missing_followers(const TopicPartition& tp, BrokerId leader,
                             const Replicas& replicas) const;

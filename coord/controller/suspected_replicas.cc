@@ -1,6 +1,7 @@
 #include "coord/controller/suspected_replicas.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "protocol/base/guard.h"
 
@@ -42,10 +43,16 @@ Replicas SuspectedReplicas::leaving(const TopicPartition& tp, const LeaderAndIsr
   std::erase_if(found, [&](BrokerId id) {
     return id == state.leader || !is_impaired(picture_, id, tp, state.leader);
   });
-  // A suspect that can still fetch is the last to leave.
-  std::stable_partition(found.begin(), found.end(),
-                        [&](BrokerId id) { return !can_fetch(picture_, id, tp, state.leader); });
+  // A suspect that may still fetch is the last to leave. It stays if it is the last follower,
+  // because the leader may have failed too without being reported yet.
+  const auto may_fetch = [&](BrokerId id) {
+    return can_fetch(picture_, id, tp, state.leader) ||
+           (seems_dead(picture_, id, tp) && picture_.suspect(id)->awaits_ping);
+  };
+  std::stable_partition(found.begin(), found.end(), std::not_fn(may_fetch));
   while (!found.empty() && std::ssize(state.isr) - std::ssize(found) < *needed) found.pop_back();
+  if (!found.empty() && found.size() + 1 == state.isr.size() && may_fetch(found.back()))
+    found.pop_back();
   return found;
 }
 

@@ -98,6 +98,34 @@ TEST_F(SuspectedReplicasTest, TheLeaderMovesIfTheIsrCannotShrink) {
   EXPECT_EQ(now(), "leader 4 epoch 1 isr 2,3,4");
 }
 
+TEST_F(SuspectedReplicasTest, BelowTheMinimumIsrNoFollowerBehindACutReplacesALiveLeader) {
+  report_minimum(3);
+  ASSERT_EQ(propose_isr({2, 3}), ErrorCode::NONE);
+  cut(3, 2);
+  const BrokerId leader(2);
+  handle(SuspicionsChanged{
+      {{{leader, {.epoch = registered.at(leader), .is_alive = true}}}, {}, cuts_}});
+  EXPECT_EQ(states.at(tp_).leader, leader);
+  suspect({2});
+  EXPECT_EQ(states.at(tp_).leader, BrokerId(3));
+}
+
+TEST_F(SuspectedReplicasTest, TheLastFollowerStaysWhileItMayFetch) {
+  report_minimum(1);
+  Suspicions suspicions;
+  for (const BrokerId id : {BrokerId(3), BrokerId(4)})
+    suspicions.suspects[id] = {registered.at(id)};
+  const auto state_if = [&](bool awaits_ping, bool is_alive) {
+    suspicions.suspects[BrokerId(3)].awaits_ping = awaits_ping;
+    suspicions.suspects[BrokerId(3)].is_alive = is_alive;
+    handle(SuspicionsChanged{suspicions});
+    return now();
+  };
+  EXPECT_EQ(state_if(true, false), "leader 2 epoch 1 isr 2,3");
+  EXPECT_EQ(state_if(false, true), "leader 2 epoch 1 isr 2,3");
+  EXPECT_EQ(state_if(false, false), "leader 2 epoch 2 isr 2");
+}
+
 TEST_F(SuspectedReplicasTest, W3TheIsrKeepsMinInsyncReplicas) {
   report_minimum(2);
   suspect({2, 3});

@@ -47,8 +47,9 @@ Accusation accuse_of_lost_contact(const ReportsOfBroker& reports, MonoTime now) 
   if (is_absent && refused.empty() && !has_evidence(reports, Evidence::silence))
     cause += " through ZooKeeper";
   accusation.suspect.is_alive = responds_through_zookeeper(reports);
-  const bool refuses =
-      refused.size() >= kWitnessesNeeded && now - accusation.since >= kRefusalGrace;
+  const bool is_new = now - accusation.since < kRefusalGrace;
+  accusation.suspect.awaits_ping = is_new && !refused.empty() && !is_absent;
+  const bool refuses = refused.size() >= kWitnessesNeeded && !is_new;
   accusation.is_conclusive = is_absent || (refuses && !accusation.suspect.is_alive);
   if (guard_on("W1") && !is_absent && witnesses.size() < kWitnessesNeeded)
     accusation.outcome = Accusation::Outcome::too_few_witnesses;

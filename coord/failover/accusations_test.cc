@@ -31,8 +31,9 @@ TEST(AccusationsTest, TwoWitnessesMakeASuspect) {
   const Accusations found =
       judge({report(2, 3), report(2, 1, Evidence::refused)}, cluster_of(3), broker(1));
   EXPECT_EQ(suspects_of(found).at(BrokerId(2)),
-            (Suspect{BrokerEpoch(20),
-                     "refuses connections from broker 1 and does not respond to broker 3"}));
+            (Suspect{.epoch = BrokerEpoch(20),
+                     .cause = "refuses connections from broker 1 and does not respond to broker 3",
+                     .awaits_ping = true}));
   EXPECT_EQ(found.at(BrokerId(2)).since, MonoTime{1});
 }
 

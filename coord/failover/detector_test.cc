@@ -254,7 +254,7 @@ TEST(WitnessRingTest, BrokersWithoutHeartbeatsNeitherWatchNorAreWatched) {
       (std::vector<Incarnation>{{BrokerId(2), BrokerEpoch(2)}, {BrokerId(3), BrokerEpoch(3)}}));
   EXPECT_TRUE(watched_by(BrokerId(1), brokers).empty());
   brokers[2].has_heartbeats = false;
-  EXPECT_TRUE(watched_by(BrokerId(0), brokers).empty()) << "one witness is too few";
+  EXPECT_EQ(watched_by(BrokerId(0), brokers).size(), 1u);
 }
 
 TEST(ProbationTest, OnlyTheBrokersThatFlapMostWait) {

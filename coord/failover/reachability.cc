@@ -70,6 +70,11 @@ void Reachability::on_busy(BrokerId id, MonoTime now) {
     peer.due = std::max(peer.due, now + timing_.heartbeat_interval());
 }
 
+void Reachability::on_request_without_zookeeper(BrokerId id, MonoTime now) {
+  if (const auto found = peers_.find(id); found != peers_.end())
+    found->second.asked_without_zookeeper_at = now;
+}
+
 void Reachability::on_receipt(BrokerId id, bool is_taken, MonoTime now) {
   const auto found = peers_.find(id);
   if (found == peers_.end()) return;
@@ -161,6 +166,21 @@ std::vector<BrokerId> Reachability::late_peers(Duration lateness, MonoTime now) 
   std::vector<BrokerId> found;
   for (const auto& [id, peer] : peers_)
     if (!peer.is_exempt && now - peer.due >= lateness) found.push_back(id);
+  return found;
+}
+
+std::vector<BrokerId> Reachability::possible_successors(Duration lateness, MonoTime now) const {
+  std::vector<BrokerId> found;
+  for (const auto& [id, peer] : peers_) {
+    // A peer that refuses connections has most likely been killed.
+    if (peer.is_exempt || peer.refusals > 0) continue;
+    if (now - peer.due < lateness) {
+      if (peer.last.has_relay && !peer.last.lacks_zookeeper) return {};
+    } else if (const auto& asked_at = peer.asked_without_zookeeper_at;
+               !asked_at || now - *asked_at >= lateness + timing_.distant_interval()) {
+      found.push_back(id);
+    }
+  }
   return found;
 }
 

@@ -50,6 +50,8 @@ class Reachability {
   void on_stopping(BrokerId id);
   void on_controlled_shutdown(BrokerId id) { peers_.at(id).has_shut_down = true; }
   void on_busy(BrokerId id, MonoTime now);
+  // The peer has said in a heartbeat of its own that it lacks ZooKeeper.
+  void on_request_without_zookeeper(BrokerId id, MonoTime now);
   void on_receipt(BrokerId id, bool is_taken, MonoTime now);
   // Call it once per heartbeat interval. Returns the peers to ping.
   std::vector<BrokerId> on_check(const Situation& situation, MonoTime planned, MonoTime now);
@@ -57,6 +59,9 @@ class Reachability {
   std::vector<Detector::Loss> losses() const;
   // Returns the peers whose response is late by at least `lateness`.
   std::vector<BrokerId> late_peers(Duration lateness, MonoTime now) const;
+  // Returns the late peers that may have replaced this broker, which lacks ZooKeeper. The result is
+  // empty if a peer with ZooKeeper responds, because that one would report the new leaders.
+  std::vector<BrokerId> possible_successors(Duration lateness, MonoTime now) const;
 
  private:
   struct Peer {
@@ -70,6 +75,7 @@ class Reachability {
     std::optional<Evidence> if_unread{};                 // It is set while the peer is pinged.
     std::optional<MonoTime> alive_since{};  // the first receipt since the last response
     MonoTime next_ping{};
+    std::optional<MonoTime> asked_without_zookeeper_at{};
     std::map<Evidence, Duration> findings{};  // with their ages
   };
 

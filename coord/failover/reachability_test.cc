@@ -57,6 +57,23 @@ TEST_F(ReachabilityTest, ASilentPeerThatTakesAPingIsBehindACut) {
   EXPECT_EQ(after(250), "");
 }
 
+TEST_F(ReachabilityTest, OnlyASilentPeerThatMayHaveZookeeperCanTakeOverUnnoticed) {
+  const auto successors = [&] { return core_.possible_successors(kTiming.silence, now_); };
+  has_zookeeper_ = false;
+  silent_ = {kPeer};
+  after(2000);
+  EXPECT_TRUE(successors().empty()) << "the other peer would report a failover";
+  response_.lacks_zookeeper = true;
+  after(250);
+  EXPECT_EQ(successors(), std::vector{kPeer});
+  core_.on_request_without_zookeeper(kPeer, now_);
+  EXPECT_TRUE(successors().empty());
+  after(2500);
+  EXPECT_EQ(successors(), std::vector{kPeer});
+  core_.on_failure(kPeer, Reachability::Failure::refused, now_);
+  EXPECT_TRUE(successors().empty());
+}
+
 TEST_F(ReachabilityTest, PeersAreAbsentOnlyIfThisBrokerHasZookeeper) {
   silent_ = deaf_ = {kPeer, kOther};
   has_zookeeper_ = false;

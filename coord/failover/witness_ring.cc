@@ -24,7 +24,7 @@ std::vector<Incarnation> ring_neighbours(BrokerId self, const BrokerViews& broke
   if (!forward) std::ranges::reverse(ring);
 
   const auto own = std::ranges::find(ring, self, [](const auto& place) { return place.second.id; });
-  if (own == ring.end() || ring.size() <= kWitnessesNeeded) return {};
+  if (own == ring.end()) return {};
   std::vector<Incarnation> found;
   for (size_t step = 1; step <= std::min(kWitnesses, ring.size() - 1); ++step)
     found.push_back(ring[(static_cast<size_t>(own - ring.begin()) + step) % ring.size()].second);

@@ -12,12 +12,11 @@ namespace quokka {
 // A broker watches this many others closely, and has as many witnesses, whatever the size of the
 // cluster.
 inline constexpr size_t kWitnesses = 3;
-// It takes this many of them to suspect a broker.
+// It takes this many of them to suspect a broker without a check through ZooKeeper.
 inline constexpr size_t kWitnessesNeeded = 2;
 
 // Returns the brokers that `self` watches: its successors on a ring of the brokers that have
-// heartbeats. Racks alternate on the ring, so that most witnesses of a broker survive its rack. The
-// result is empty if the cluster is too small for enough witnesses.
+// heartbeats. Racks alternate on the ring, so that most witnesses of a broker survive its rack.
 std::vector<Incarnation> watched_by(BrokerId self, const BrokerViews& brokers);
 
 // Returns the brokers that watch `self`.

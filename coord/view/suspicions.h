@@ -17,7 +17,8 @@ struct Suspect {
   bool is_unreachable = true;  // false if it has only reported a disk that hangs
   // The replicas on the disk that hangs. nullopt stands for all replicas of the broker.
   std::optional<std::set<TopicPartition>> partitions{};
-  bool is_alive = false;  // It is unreachable, but responds through ZooKeeper.
+  bool is_alive = false;     // It is unreachable, but responds through ZooKeeper.
+  bool awaits_ping = false;  // It has only just refused connections, and may still turn out alive.
 
   bool covers(const TopicPartition& tp) const { return !partitions || partitions->contains(tp); }
   bool operator==(const Suspect&) const = default;

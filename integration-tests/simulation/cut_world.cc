@@ -30,15 +30,10 @@ class CutWorld {
     draw_cuts();
     check_promise();
     // The sessions of the failed brokers expire meanwhile.
-    // Fast failover then needs three others.
-    if (brokers_ - std::ssize(failed_) < 3) {
-      cluster_.run_for(kPromisedOutage);
-    } else {
-      if (!failed_.empty()) check_promise();
-      cluster_.network().mend_all();
-      draw_cuts();
-      check_promise();
-    }
+    if (!failed_.empty()) check_promise();
+    cluster_.network().mend_all();
+    draw_cuts();
+    check_promise();
     cluster_.network().mend_all();
     for (const int id : failed_) {
       cluster_.broker(id).reconnect_session();

@@ -214,9 +214,9 @@ TEST_F(SimulatedFailoverTest, ALeaderStepsDownWhileItsControlRequestsWaitForZook
 }
 
 // The two directions of a cut end separately, so a follower that is still cut off can take over.
-// After replica.lag.time.max.ms it has left the ISR, and acks=1 goes on without it.
+// After ten seconds it has left the ISR, and acks=1 goes on without it.
 TEST_F(SimulatedFailoverTest, TheEndOfALongCutLosesNoAcksOneRecord) {
-  for (const int seconds : {15, 60}) {
+  for (const int seconds : {1, 20}) {
     QuietCluster cluster(1, 3);
     const auto host = [&](int id) { return cluster.broker(id).host(); };
     cluster.run_for(Duration::seconds(1));
@@ -230,12 +230,59 @@ TEST_F(SimulatedFailoverTest, TheEndOfALongCutLosesNoAcksOneRecord) {
     probe.set_acks(1);
     probe.start(name.partition.value, before.leader.value, Duration::millis(500));
     cluster.run_for(Duration::seconds(seconds));
-    EXPECT_LT(probe.longest_pause_since(began), Duration::seconds(50));
+    EXPECT_LT(probe.longest_pause_since(began), Duration::seconds(12));
     for (const int to : {1, 2, 3}) cluster.network().unblock(host(before.leader.value), host(to));
     cluster.run_for(Duration::seconds(8));
-    EXPECT_EQ(cluster.observer().states().at(name).leader == before.leader, seconds == 60);
+    EXPECT_EQ(cluster.observer().states().at(name).leader == before.leader, seconds == 20);
     cluster.network().mend_all();
     cluster.finish();
+    EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
+  }
+}
+
+// The two isolated brokers still exchange heartbeats, so AckHold notices nothing.
+TEST_F(SimulatedFailoverTest, AnIsolatedRackAcknowledgesNoRecordThatItLoses) {
+  QuietCluster cluster(1, 4);
+  cluster.run_for(Duration::seconds(1));
+  const auto [name, state] = *cluster.observer().states().begin();
+  std::vector<BrokerId> followers = state.isr;
+  std::erase(followers, state.leader);
+  for (int id = 1; id <= 4; ++id) {
+    if (std::ranges::count(followers, BrokerId(id)) > 0) continue;
+    cluster.broker(id).hold_session(true);
+    for (const BrokerId follower : followers) {
+      const std::string inside = cluster.broker(id).host(),
+                        outside = cluster.broker(follower.value).host();
+      cluster.network().block(inside, outside, Network::Block::drop);
+      cluster.network().block(outside, inside, Network::Block::drop);
+    }
+  }
+  cluster.run_for(Duration::seconds(3));
+  WriteProbe& probe = cluster.add_probe();
+  probe.set_acks(1);
+  probe.start(name.partition.value, state.leader.value, Duration::millis(500));
+  cluster.run_for(Duration::seconds(25));
+  EXPECT_NE(cluster.observer().states().at(name).leader, state.leader);
+  cluster.network().mend_all();
+  for (int id = 1; id <= 4; ++id) cluster.broker(id).hold_session(false);
+  cluster.run_for(Duration::seconds(10));
+  EXPECT_LT(probe.longest_pause_since(cluster.now() - Duration::seconds(2)), Duration::seconds(1));
+  cluster.finish();
+  EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
+}
+
+TEST_F(SimulatedFailoverTest, TheLastButOneBrokerFailsOverToo) {
+  for (const Failure failure : {Failure::killed, Failure::frozen}) {
+    QuietCluster cluster(1, 3, 1);
+    cluster.broker(3).kill();
+    cluster.run_for(Duration::seconds(25));
+    const int victim = cluster.observer().controller();
+    WriteProbe& probe = cluster.add_probe();
+    probe.start(cluster.partition_led_by(victim), 3 - victim);
+    const MonoTime failed_at = cluster.now();
+    fail(cluster, victim, failure);
+    cluster.run_for(kFailureTime);
+    EXPECT_LE(probe.longest_pause_since(failed_at).to_millis(), 3500);
     EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
   }
 }

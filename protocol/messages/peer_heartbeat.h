@@ -2,8 +2,8 @@
 //
 // A witness always has one in flight to each other broker. That broker responds after
 // wait_ms, so the witness notices at once when the connection breaks. A broker whose event loops
-// are behind sends one to its own witnesses, with busy_broker_id. Release 0.4.0 has no tagged
-// fields.
+// are behind sends one to its own witnesses, with busy_broker_id. Release 0.4.0 neither sends
+// nor reads the tagged fields.
 #pragma once
 
 #include "protocol/messages/api_table.h"
