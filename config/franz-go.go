@@ -1,12 +1,15 @@
 // Options for the producers and consumers of franz-go, which reads no config file. Copy this file
 // into your application, and pass failoverOptions(new(net.Dialer).DialContext) to kgo.NewClient.
 // For TLS, use the DialContext of a tls.Dialer instead of kgo.DialTLSConfig.
+// Call failoverOptions once for each client.
 package main
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,6 +31,7 @@ func failoverOptions(dial dialFunc) []kgo.Opt {
 		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
 		kgo.RequestRetries(300), // With the short backoff, 20 retries would last only 2 seconds.
 		kgo.Dialer(requireResponse(dial, 500*time.Millisecond)),
+		kgo.WithHooks(new(coordinatorReset)),
 	}
 }
 
@@ -35,6 +39,9 @@ func failoverOptions(dial dialFunc) []kgo.Opt {
 // kernel of a frozen broker still accepts connections, so this dialer also requires a response.
 func requireResponse(dial dialFunc, timeout time.Duration) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if ctx.Value(skipDialKey{}) != nil {
+			return nil, errDialSkipped
+		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		if err := probe(ctx, dial, network, address); err != nil {
@@ -58,4 +65,26 @@ func probe(ctx context.Context, dial dialFunc, network, address string) error {
 		_, err = io.ReadAtLeast(connection, make([]byte, 4096), 1)
 	}
 	return err
+}
+
+// franz-go 1.22 keeps its cached coordinator if the failed dial was for AddPartitionsToTxn or
+// OffsetFetch. It drops the coordinator if the dial of a RetriableRequest fails, so this hook
+// follows each failed connection with such a request, and the dialer fails it at once.
+type coordinatorReset struct{ client *kgo.Client }
+
+type skipDialKey struct{}
+
+// franz-go does not retry after EPERM.
+var errDialSkipped = &net.OpError{Op: "dial", Net: "skipped", Err: syscall.EPERM}
+
+func (reset *coordinatorReset) OnNewClient(client *kgo.Client) { reset.client = client }
+
+func (reset *coordinatorReset) OnBrokerConnect(
+	broker kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error,
+) {
+	if err != nil && !errors.Is(err, errDialSkipped) {
+		ctx := context.WithValue(context.Background(), skipDialKey{}, true)
+		request := kmsg.NewPtrApiVersionsRequest()
+		go reset.client.Broker(int(broker.NodeID)).RetriableRequest(ctx, request)
+	}
 }
