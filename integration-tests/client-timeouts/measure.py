@@ -154,10 +154,12 @@ def main() -> None:
     parser.add_argument("--clients", nargs="+", choices=PROGRAMS, default=list(PROGRAMS))
     parser.add_argument("--instances", type=int, default=3, help="applications for each case")
     parser.add_argument("--seconds", type=int, default=90, help="the duration of the freeze")
+    parser.add_argument("--broker-configs", nargs="+", default=[], metavar="KEY=VALUE")
     options = parser.parse_args()
+    config = BROKER_CONFIG | dict(pair.split("=", 1) for pair in options.broker_configs)
     with tempfile.TemporaryDirectory() as directory, ExitStack() as stack:
         kind = KafkaBrokers if options.programs == "kafka" else Brokers
-        brokers = kind(Path(options.programs), Path(directory), dict(BROKER_CONFIG))
+        brokers = kind(Path(options.programs), Path(directory), config)
         stack.callback(brokers.stop)
         brokers.start()
         create_topics(brokers)
