@@ -9,6 +9,7 @@ begin, commit, abort  Begins or ends a transaction.
 send                  Writes NUMBER to each partition, and waits for all acknowledgements.
 offsets               Adds NUMBER to the transaction as the group's offset of partition 0.
 idempotent            Only Java and KafkaJS: creates a producer without transactions.
+init-one-retry        Only KafkaJS: like `init`, but a `send` fails after its second timeout.
 enqueue               Only Java: writes NUMBER without waiting. `send` does not wait for it.
 flush                 Only Java: waits for the enqueued records, and fails if one has failed.
 resume                Only Java: creates a producer that adopts the transaction of instance NUMBER.

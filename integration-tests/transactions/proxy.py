@@ -47,6 +47,7 @@ class Stall:
         self.requests: list[bytes] = []
         # Once this is set, the next such request follows the delayed ones.
         self.has_ended = False
+        self.upstream: socket.socket | None = None
 
     def filter(self, request: bytes) -> bytes:
         self.requests.append(request)
@@ -63,9 +64,18 @@ class Proxy:
         self.broker_port = broker_port
         self.holds: dict[str, Hold] = {}
         self.stalls: dict[str, Stall] = {}
+        # The responses that `deliver` waits for, by connection and correlation id.
+        self.awaited: dict[tuple[socket.socket, bytes], threading.Event] = {}
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
+
+    def deliver(self, stall: Stall) -> None:
+        """Sends the requests of a stall that was removed from `stalls`, and awaits the response."""
+        assert stall.upstream, "No request was stalled"
+        handled = self.awaited[stall.upstream, stall.requests[-1][8:12]] = threading.Event()
+        stall.upstream.sendall(b"".join(stall.requests))
+        assert handled.wait(PATIENCE_S), "The broker does not respond to the stalled requests"
 
     def accept(self) -> None:
         while True:
@@ -86,6 +96,7 @@ class Proxy:
                 api_key, id_length = struct.unpack_from(">4xh6xh", request)
                 client_id = request[14 : 14 + id_length].decode()
                 if (stall := self.stalls.get(client_id)) and stall.api_key == api_key:
+                    stall.upstream = upstream
                     upstream.sendall(stall.filter(request))
                     continue
                 hold = self.holds.get(client_id)
@@ -101,6 +112,8 @@ class Proxy:
 
     def forward_responses(self, client: socket.socket, upstream: socket.socket) -> None:
         for response in read_frames(upstream):
+            if handled := self.awaited.pop((upstream, response[4:8]), None):
+                handled.set()
             if (hold := self.hold_of(upstream)) and response[4:8] == hold.requests[-1][8:12]:
                 hold.handled.set()
             with suppress(OSError):

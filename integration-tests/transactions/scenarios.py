@@ -164,6 +164,40 @@ def test_stalled_offsets(scenario: Scenario) -> None:
     scenario.end("commit", 3)
 
 
+def abort_stalled_send(scenario: Scenario, api: str, number: int) -> Stall:
+    stalls = scenario.setup.proxy.stalls
+    stalls[scenario.name] = Stall(HELD_APIS[api])
+    scenario.run("begin")
+    scenario.expect_error("send", number, "timed out")
+    scenario.end("abort", number)
+    return stalls.pop(scenario.name)
+
+
+def test_omitted_abort(scenario: Scenario, arrival: str) -> None:
+    """A new producer does not commit a late batch after KafkaJS has omitted an abort.
+
+    The late AddPartitionsToTxn of transaction 3 admits the late batch of transaction 2. Both
+    arrive before or during transaction 4, with which the old producer would commit record 2.
+    """
+    scenario.check_offset()
+    scenario.run("init-one-retry")
+    scenario.transact("commit", 1)
+    batches = abort_stalled_send(scenario, "Produce", 2)
+    additions = abort_stalled_send(scenario, "AddPartitionsToTxn", 3)
+    scenario.producer = f"{scenario.name}/2"
+    scenario.run("init")
+    # Transaction 4 has no records, because their sequence numbers would reveal the late batch.
+    if arrival == "during":
+        scenario.run("begin offsets", 4)
+    scenario.setup.proxy.deliver(additions)
+    scenario.setup.proxy.deliver(batches)
+    if arrival == "before":
+        scenario.run("begin offsets", 4)
+    scenario.run("commit")
+    scenario.check_records()
+    scenario.transact("commit", 5)
+
+
 def test_reused_sequence(scenario: Scenario) -> None:
     """Record 2 is stored after its timeout, and record 3 gets the same sequence number."""
     scenario.run("idempotent send", 1)
@@ -271,6 +305,8 @@ def list_tests(client: str, broker_count: int) -> Tests:
     if client == "kafkajs":
         tests["kafkajs.stalled-offsets"] = test_stalled_offsets
         tests["kafkajs.reused-sequence"] = test_reused_sequence
+        for arrival in ("before", "during"):
+            tests[f"kafkajs.omitted-abort.{arrival}"] = partial(test_omitted_abort, arrival=arrival)
     if client in ("librdkafka", "java39", "java44", "franz-go"):
         tests[f"{client}.offsets-after-abort"] = test_offsets_after_abort
         orders = ("commit-abort", "abort-commit")

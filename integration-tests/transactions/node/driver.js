@@ -14,6 +14,10 @@ async function run(key, command, number) {
       producers[key] = new Kafka(config)
         .producer({ transactionalId: name, idempotent: true, maxInFlightRequests: 1 });
       return producers[key].connect();
+    case "init-one-retry":
+      producers[key] = new Kafka(config)
+        .producer({ transactionalId: name, idempotent: true, retry: { retries: 1 } });
+      return producers[key].connect();
     case "idempotent":
       producers[key] = new Kafka(config).producer({ idempotent: true, retry: { retries: 1 } });
       return producers[key].connect();
