@@ -69,6 +69,22 @@ TEST(LaggingFollowersTest, TheOutdatedLogStaysUntilTheReplicaIsInSync) {
   EXPECT_EQ(broker.strays(), 0u);
 }
 
+TEST(LaggingFollowersTest, AReplicaThatIsElectedAfterItsNewCopyDeletesTheOutdatedLog) {
+  testing::ReplicasOnMemory broker;
+  ASSERT_EQ(broker.become(kTwo, 0, {kTwo}), ErrorCode::NONE);
+  PartitionFollower& follower = broker.partition()->follower();
+  const auto fetch = [&] {
+    return follower.append_fetched(LeaderEpoch(0), testing::leader_batches(0, 10, 0), Offset(10),
+                                   Offset(0));
+  };
+  ASSERT_TRUE(fetch().ok());
+  ASSERT_TRUE(follower.copy_again(LeaderEpoch(0)).ok());
+  ASSERT_TRUE(fetch().ok());
+  EXPECT_EQ(broker.strays(), 1u);
+  ASSERT_EQ(broker.become(kOne, 1, {kTwo, kOne}), ErrorCode::NONE);
+  EXPECT_EQ(broker.strays(), 0u);
+}
+
 TEST(LaggingFollowersTest, TheOutdatedLogStaysIfTheLeaderFailsDuringTheCopy) {
   for (const auto& [leader, epoch] : {std::pair(kOne, 1), std::pair(kThree, 102)}) {
     testing::ReplicasOnMemory broker;

@@ -144,6 +144,17 @@ TEST_F(LeaderChangeTest, AnIsolatedLeaderWithAFollowerResumesAfterASessionTimeou
   EXPECT_TRUE(produce(false).ok());
 }
 
+TEST_F(LeaderChangeTest, AnUnknownIsrIsNoReasonToKeepARemovedReplica) {
+  ASSERT_TRUE(produce(false).ok());
+  PartitionView reported_by_peer;
+  reported_by_peer.leader = kTwo;
+  reported_by_peer.leader_epoch = LeaderEpoch(2);
+  reported_by_peer.replicas = {kOne, kTwo, kThree};
+  EXPECT_EQ(table->stop(testing::kPartition, LeaderEpoch(2), true, std::nullopt, reported_by_peer),
+            ErrorCode::NONE);
+  EXPECT_EQ(strays(), 0u);
+}
+
 TEST_F(LeaderChangeTest, ALowerSilenceShortensAHold) {
   table->ack_hold().set_times(Duration::seconds(3600), Duration::seconds(18), loop.now());
   table->ack_hold().begin(loop.now());

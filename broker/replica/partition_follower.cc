@@ -201,7 +201,8 @@ void PartitionFollower::end_outdated_log() {
   {
     StateLock lock(*log_->mutex);
     outdated = std::exchange(outdated_log_, {});
-    is_replaced = following_ && outage_epoch_.load() <= outdated_in_;
+    // A replica can be elected before it learns that it has joined the ISR.
+    is_replaced = (following_ || has_caught_up_) && outage_epoch_.load() <= outdated_in_;
     disk = &log_->log->files().disk();
   }
   if (outdated.empty() || keeps_everything()) return;

@@ -494,7 +494,9 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   }
   if (!remove_log) return ErrorCode::NONE;
   // Metadata from before the end of a reassignment may lack the new replicas in the ISR. A cancellation does not rely on those.
-  const bool has_state = leader_epoch.value >= 0 && state && (is_adding || state->leader_epoch >= leader_epoch);
+  // A leader that a peer has reported during a loss of ZooKeeper comes without its ISR.
+  const bool is_current = state && state->leader_epoch >= leader_epoch && (state->leader == kNoLeader || !state->isr.empty());
+  const bool has_state = leader_epoch.value >= 0 && state && (is_adding || is_current);
   Removal removal{outage_while_away, has_state && is_still_needed(*state, surroundings_.self, config_of_(name.topic)->min_insync_replicas)};
   // A repeated request finds no role, and so knows less than the first one.
   if (const auto first = postponed_removals_.find(name); first != postponed_removals_.end())
