@@ -19,6 +19,7 @@ const TITLES = {
   'file-limit': 'Few file descriptors left',
   'group-behind': 'Consumer lag',
   'network-cut': 'The network between brokers is cut',
+  'control-plane-cut': 'A control plane listener is unreachable',
   'group-rebalances-often': 'Frequent rebalances',
   'group-rebalancing': 'Rebalance in progress',
   'link-incomplete': 'A link is incomplete',

@@ -62,4 +62,17 @@ Problems explain_cuts(const Cuts& cuts, const ClusterView& view, const Question&
   return problems;
 }
 
+Problem explain_control_plane_cut(BrokerId from, const std::set<BrokerId>& to) {
+  const std::string others = brokers_text({to.begin(), to.end()});
+  return {"control-plane-cut",
+          Severity::warning,
+          brokers_text({from}),
+          std::nullopt,
+          fmt::format("Broker {} cannot reach the control plane listener of {}. Its control "
+                      "requests use the inter-broker listener or ZooKeeper instead.",
+                      from.value, others),
+          fmt::format("Check the routes and firewalls from broker {} to that listener of {}.",
+                      from.value, others)};
+}
+
 }  // namespace quokka

@@ -10,4 +10,7 @@ namespace quokka {
 // writes the cut blocks, and those that it keeps under-replicated.
 Problems explain_cuts(const Cuts& cuts, const ClusterView& view, const Question& question);
 
+// Describes a result of ControlPlaneWatch on broker `from`.
+Problem explain_control_plane_cut(BrokerId from, const std::set<BrokerId>& to);
+
 }  // namespace quokka

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "broker/failover/cut_findings.h"
 #include "broker/failover/failover_findings.h"
 #include "broker/peers/peer_router.h"
 #include "broker/peers/replica_fetchers.h"
@@ -68,6 +69,10 @@ FailoverSubsystem::FailoverSubsystem(NodeContext& context)
       log_(context),
       scope_(context.loop()) {
   context.services().provide(responder_);
+  if (auto link = context.on_control_plane(
+          context.link_settings("control-plane-watch", Duration::seconds(10))))
+    control_plane_.emplace(context.loop(), context.control_plane_streams(), context.view(),
+                           *std::move(link));
   context.services().get<ControllerRunner>().set_failover_hooks(
       {[this](const PartitionsByLeader& planned, Task done) {
          leader_changes_.prepare(planned, std::move(done));
@@ -102,6 +107,7 @@ void FailoverSubsystem::reconfigure(const BrokerConfig& config) {
 void FailoverSubsystem::tick() {
   if (!is_running_) return;
   heartbeats_.update(timing_);
+  check_control_plane();
   publish_reports();
   board_.tick();
   apply_reports();
@@ -139,6 +145,19 @@ void FailoverSubsystem::update_routes() {
     router.reconnect(each.id);
     context_.services().get<ReplicaFetchers>().reconnect(each.id);
   }
+}
+
+void FailoverSubsystem::check_control_plane() {
+  if (!control_plane_) return;
+  const BrokerId controller = context_.services().get<ControllerRunner>().controller_id();
+  const ClusterViewPtr view = context_.view().get();
+  std::set<BrokerId> brokers;
+  for (const BrokerView& each : view->brokers())
+    if ((each.id == controller) != (context_.self() == controller)) brokers.insert(each.id);
+  control_plane_->check(
+      brokers, [this](BrokerId id) { return heartbeats_.responds(id); }, timing_);
+  context_.services().get<PeerRouter>().set_control_plane_cuts(
+      control_plane_->unreachable(), context_.config().listeners.inter_broker);
 }
 
 // All brokers notice a failure, but the reports of the witnesses on the ring usually suffice.
@@ -251,6 +270,9 @@ void FailoverSubsystem::find_problems(const Question& question, Function<void(Pr
   Problems found = question.is_about_everything() ? log_.recent_failovers() : Problems();
   if (!question.wants_figures)
     std::ranges::move(heartbeats_.authentication_failures(), std::back_inserter(found));
+  if (control_plane_ && !question.wants_figures)
+    if (const std::set<BrokerId> cut = control_plane_->unreachable(); !cut.empty())
+      found.push_back(explain_control_plane_cut(context_.self(), cut));
   done(std::move(found));
 }
 

@@ -1,9 +1,11 @@
 // The subsystem that detects failed brokers long before their ZooKeeper sessions expire.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <vector>
 
+#include "broker/failover/control_plane_watch.h"
 #include "broker/failover/failover_log.h"
 #include "broker/failover/heartbeats.h"
 #include "broker/failover/hung_disks.h"
@@ -36,6 +38,7 @@ class FailoverSubsystem final : public Subsystem {
  private:
   Incarnation self() const;
   void update_routes();
+  void check_control_plane();
   bool is_worth_reporting(const FailureReport& report) const;
   void publish_reports();
   void apply_reports();
@@ -47,6 +50,7 @@ class FailoverSubsystem final : public Subsystem {
   bool is_running_ = false;
   HeartbeatResponder responder_;
   Heartbeats heartbeats_;
+  std::optional<ControlPlaneWatch> control_plane_;
   HungDiskMonitor hung_disks_;
   PostponedWork postponed_work_;
   ReportBoard board_;

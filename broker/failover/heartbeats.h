@@ -39,6 +39,7 @@ class Heartbeats {
   bool is_successor(const Incarnation& broker) const {
     return std::ranges::count(successors_, broker) > 0;
   }
+  bool responds(BrokerId id) const { return reachability_.responds(id, context_.loop().now()); }
   void on_busy(BrokerId id);
   void on_request_without_zookeeper(BrokerId id) {
     reachability_.on_request_without_zookeeper(id, context_.loop().now());

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "coord/relay/relay.h"
+#include "coord/view/control_plane_fallback.h"
 
 namespace quokka {
 
@@ -87,9 +88,17 @@ void PeerRouter::RoutedStreams::connect(const std::string& host, uint16_t port, 
   };
   const ClusterViewPtr view = router_.ports_.view.get();
   for (const BrokerView& broker : view->brokers())
-    for (const Endpoint& each : broker.endpoints)
-      if (each.host == host && each.port == port && router_.is_relayed(broker.id))
+    for (const Endpoint& each : broker.endpoints) {
+      if (each.host != host || each.port != port) continue;
+      const bool is_relayed = router_.is_relayed(broker.id);
+      const bool is_cut =
+          this == &router_.control_plane_ && router_.control_plane_cuts_.contains(broker.id);
+      if (is_cut && !is_relayed &&
+          may_fall_back(&each, view->endpoint(broker.id, router_.inter_broker_listener_)))
+        return route->interrupt();
+      if (is_cut || is_relayed)
         return router_.ports_.relay.connect(broker.id, each.listener, timeout, on_connected);
+    }
   direct_.connect(host, port, timeout, on_connected);
 }
 
@@ -100,6 +109,15 @@ void PeerRouter::set_relayed(std::set<BrokerId> brokers) {
     std::ranges::set_symmetric_difference(brokers, relayed_, std::back_inserter(changed));
     relayed_ = std::move(brokers);
   }
+  for (const BrokerId id : changed) reconnect(id);
+}
+
+void PeerRouter::set_control_plane_cuts(std::set<BrokerId> brokers,
+                                        const std::string& inter_broker_listener) {
+  std::vector<BrokerId> changed;
+  std::ranges::set_symmetric_difference(brokers, control_plane_cuts_, std::back_inserter(changed));
+  control_plane_cuts_ = std::move(brokers);
+  inter_broker_listener_ = inter_broker_listener;
   for (const BrokerId id : changed) reconnect(id);
 }
 

@@ -38,6 +38,9 @@ class PeerRouter {
   Loop& loop() const { return ports_.loop; }
 
   void set_relayed(std::set<BrokerId> brokers) EXCLUDES(mutex_);
+  // Only the control plane listeners of these brokers are unreachable. Where control requests may
+  // fall back to `inter_broker_listener`, a connection fails at once. Otherwise it is relayed.
+  void set_control_plane_cuts(std::set<BrokerId> brokers, const std::string& inter_broker_listener);
   // Any thread may call this method.
   bool is_relayed(BrokerId broker) const EXCLUDES(mutex_);
   // Fails the streams and the connection attempts to this broker.
@@ -59,6 +62,8 @@ class PeerRouter {
 
   const Ports ports_;
   RoutedStreams inter_broker_, control_plane_;
+  std::set<BrokerId> control_plane_cuts_;
+  std::string inter_broker_listener_;
   mutable Mutex mutex_;
   std::set<BrokerId> relayed_ GUARDED_BY(mutex_);
   // A route is found by its address, because the controller connects before its view has a broker.

@@ -162,6 +162,14 @@ std::vector<Detector::Loss> Reachability::losses() const {
   return found;
 }
 
+bool Reachability::responds(BrokerId id, MonoTime now) const {
+  const auto found = peers_.find(id);
+  if (found == peers_.end()) return false;
+  const Peer& peer = found->second;
+  return peer.last.has_relay && peer.responses > 0 && !peer.is_exempt &&
+         now - peer.heard_at < timing_.silence;
+}
+
 std::vector<BrokerId> Reachability::late_peers(Duration lateness, MonoTime now) const {
   std::vector<BrokerId> found;
   for (const auto& [id, peer] : peers_)

@@ -57,6 +57,8 @@ class Reachability {
   std::vector<BrokerId> on_check(const Situation& situation, MonoTime planned, MonoTime now);
 
   std::vector<Detector::Loss> losses() const;
+  // Returns true if the peer responds in time, and is not stopping.
+  bool responds(BrokerId id, MonoTime now) const;
   // Returns the peers whose response is late by at least `lateness`.
   std::vector<BrokerId> late_peers(Duration lateness, MonoTime now) const;
   // Returns the late peers that may have replaced this broker, which lacks ZooKeeper. The result is
