@@ -19,6 +19,7 @@ const TITLES = {
   'file-limit': 'Few file descriptors left',
   'group-behind': 'Consumer lag',
   'network-cut': 'The network between brokers is cut',
+  'broker-isolated': 'A broker is isolated',
   'control-plane-cut': 'A control plane listener is unreachable',
   'group-rebalances-often': 'Frequent rebalances',
   'group-rebalancing': 'Rebalance in progress',

@@ -49,8 +49,8 @@ FailoverSubsystem::FailoverSubsystem(NodeContext& context)
              publish_reports();
            },
            [this](PartitionLeaders leaders) { replaced_leaders_.on_leaders(std::move(leaders)); },
-           [this](std::vector<BrokerId> peers) {
-             if (is_running_) replaced_leaders_.on_silent_peers(std::move(peers));
+           [this](const Reachability::LostPeers& peers) {
+             if (is_running_) replaced_leaders_.on_lost_peers(peers);
            }}),
       hung_disks_({context.loop(), context.pool(), context.ports().disk,
                    context.services().get<LogDirectories>()},
@@ -270,6 +270,9 @@ void FailoverSubsystem::find_problems(const Question& question, Function<void(Pr
   Problems found = question.is_about_everything() ? log_.recent_failovers() : Problems();
   if (!question.wants_figures)
     std::ranges::move(heartbeats_.authentication_failures(), std::back_inserter(found));
+  if (const BrokerIsolation& isolation = replaced_leaders_.isolation();
+      !isolation.lost_peers.empty() && !question.wants_figures)
+    found.push_back(explain_isolation(context_.self(), isolation));
   if (control_plane_ && !question.wants_figures)
     if (const std::set<BrokerId> cut = control_plane_->unreachable(); !cut.empty())
       found.push_back(explain_control_plane_cut(context_.self(), cut));

@@ -61,7 +61,7 @@ void Heartbeats::update(FailoverTiming timing) {
   reachability_.watch(subjects, timing, context_.loop().now());
   if (subjects.empty()) {
     responder_.set_state(false, {});
-    scope_.post([this] { listeners_.on_silent_peers({}); });
+    scope_.post([this] { listeners_.on_lost_peers({}); });
   }
   // A new successor gets a new connection, because Detector needs its first response at once.
   std::erase_if(links_, [&](const auto& each) {
@@ -236,9 +236,9 @@ void Heartbeats::check(MonoTime planned) {
   const bool is_blocked = context_.services().get<ControlRequests>().waits_for_zookeeper();
   if (is_blocked) lost.push_back(context_.self());
   responder_.set_state(lacks_zookeeper_, std::move(lost));
-  listeners_.on_silent_peers(lacks_zookeeper_
-                                 ? reachability_.possible_successors(timing_.silence + lag, now)
-                                 : std::vector<BrokerId>());
+  listeners_.on_lost_peers(lacks_zookeeper_
+                               ? reachability_.possible_successors(timing_.silence + lag, now)
+                               : Reachability::LostPeers());
   zookeeper_.probe(responder_.take_has_reports() || is_blocked ||
                    !reachability_.late_peers(patience, now).empty());
 }

@@ -28,7 +28,7 @@ class Heartbeats {
   struct Listeners {
     Task on_losses;  // after losses() has changed
     Function<void(PartitionLeaders)> on_leaders;
-    Function<void(std::vector<BrokerId>)> on_silent_peers;  // see BrokerIsolation
+    Function<void(const Reachability::LostPeers&)> on_lost_peers;  // see IsolationRule
   };
 
   Heartbeats(NodeContext& context, HeartbeatResponder& responder, Listeners listeners);

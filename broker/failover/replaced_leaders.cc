@@ -8,7 +8,6 @@
 #include "broker/control/coordinator_events.h"
 #include "broker/replica/replica_control.h"
 #include "coord/causes/problem.h"
-#include "coord/failover/witness_ring.h"
 #include "coord/znodes/failure_report.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
@@ -178,25 +177,22 @@ void ReplacedLeaders::on_leaders(PartitionLeaders leaders) {
       [&services, leaders = std::move(leaders)] { adopt_leaders(services, leaders); });
 }
 
-void ReplacedLeaders::on_silent_peers(std::vector<BrokerId> peers) {
-  const MonoTime now = context_.loop().now();
-  isolated_at_ = peers.empty() ? std::nullopt : std::optional(isolated_at_.value_or(now));
-  const Duration session_timeout = Duration::millis(context_.config().zookeeper_session_timeout_ms);
-  const bool is_recent = isolated_at_ && now - *isolated_at_ < session_timeout;
-  // If only a few peers are silent, they have probably failed while ZooKeeper is down.
-  if (isolated_at_ && !is_recent && peers.size() <= suspects_max(context_.view().get()->brokers()))
-    peers.clear();
-  const BrokerIsolation next{std::move(peers), is_recent};
-  if (next == isolation_) return;
-  isolation_ = next;
-  if (next.silent_peers.empty())
-    log_info("This broker no longer rejects writes because of its isolation");
+void ReplacedLeaders::on_lost_peers(const Reachability::LostPeers& peers) {
+  const BrokerIsolation next = isolation_rule_.update(
+      peers, context_.view().get()->brokers(),
+      Duration::millis(context_.config().zookeeper_session_timeout_ms), context_.loop().now());
+  if (next == std::exchange(isolation_, next)) return;
+  if (!next.lost_peers.empty())
+    log_warn("{}", explain_isolation(context_.self(), next).cause);
+  else if (peers.all.empty())
+    log_info("This broker is no longer isolated");
   else
     log_warn(
-        "This broker is isolated: it gets no response from ZooKeeper or from {}, and may have been "
-        "replaced. It rejects writes to partitions that have {} there",
-        brokers_text(next.silent_peers),
-        is_recent ? "an in-sync follower" : "all in-sync followers");
+        "Assuming that ZooKeeper is down for all brokers, and accepting acks=1 again. Those "
+        "records will be lost if it is reachable for {}",
+        brokers_text(peers.all));
+  context_.services().get<ReplicaTable>().ack_hold().set_withholds_metadata(next.is_recent &&
+                                                                            next.is_minority);
   context_.services().get<ControlRequests>().run_without_zookeeper(
       [&replicas = context_.services().get<ReplicaTable>(), next] {
         for (const PartitionPtr& partition : replicas.all())

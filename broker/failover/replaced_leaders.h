@@ -2,12 +2,11 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "broker/failover/isolation_rule.h"
 #include "broker/peers/leader_news.h"
-#include "broker/replica/broker_isolation.h"
 #include "broker/subsystem/node_context.h"
 #include "coord/session/zookeeper_session.h"
 
@@ -30,8 +29,9 @@ class ReplacedLeaders final : public ZookeeperListener {
   void set_suspected(bool is_suspected);
   // Applies the leaders that a peer has sent, because this broker has lost ZooKeeper.
   void on_leaders(PartitionLeaders leaders);
-  // Call it regularly with BrokerIsolation::silent_peers. It passes each change to the replicas.
-  void on_silent_peers(std::vector<BrokerId> peers);
+  // Call it regularly. It passes each change of the isolation to the replicas.
+  void on_lost_peers(const Reachability::LostPeers& peers);
+  const BrokerIsolation& isolation() const { return isolation_; }
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;
@@ -46,7 +46,7 @@ class ReplacedLeaders final : public ZookeeperListener {
   NodeContext& context_;
   ZookeeperSession& session_;
   BrokerIsolation isolation_;
-  std::optional<MonoTime> isolated_at_;
+  IsolationRule isolation_rule_;
   bool is_listing_ = false;
   std::map<std::string, TopicPartition> watched_;  // by the path of the state znode
   std::map<std::string, States> found_;            // by topic; they name another leader

@@ -12,6 +12,7 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "broker/replica/replica_table.h"
 #include "broker/security/audited_changes.h"
 #include "broker/queues/state/share_coordinator.h"
 #include "broker/topics/topic_creation.h"
@@ -82,7 +83,8 @@ Found find(const Parts& parts, const ClusterView& view, std::string_view listene
 }
 
 void handle(CallPtr call, Decoded<FindCoordinatorRequest> decoded, ViewHolder& views, GroupCoordinator& groups, TransactionCoordinator& transactions,
-            ShareCoordinator& shares, TopicCreator& topic_creator, const Access& access) {
+            ShareCoordinator& shares, TopicCreator& topic_creator, ReplicaTable& replicas, const Access& access) {
+  if (replicas.ack_hold().withholds_metadata()) return call->close(kMetadataIsStale);
   const Parts parts{views, groups, transactions, shares, topic_creator, access, requester_of(*call)};
   const FindCoordinatorRequest& request = decoded.request;
   const int16_t version = call->version();

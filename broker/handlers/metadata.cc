@@ -22,6 +22,7 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "broker/quota/mutation_quota.h"
+#include "broker/replica/replica_table.h"
 #include "broker/request/gathering.h"
 #include "broker/topics/metadata_answer.h"
 #include "broker/topics/topic_creation.h"
@@ -72,7 +73,10 @@ void create_missing(AutomaticTopics topics, Loop& coordination, std::shared_ptr<
 }
 
 void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity,
-            ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, const Access& access) {
+            ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, ReplicaTable& replicas, const Access& access) {
+  // Tools such as `quokka explain` ask only for the brokers.
+  const bool wants_topics = !decoded.request.topics || !decoded.request.topics->empty() || call->version() == 0;
+  if (wants_topics && replicas.ack_hold().withholds_metadata()) return call->close(kMetadataIsStale);
   const ClusterViewPtr view = view_holder.get();
   const MutationQuota quota(quotas, *call, kNeverStrict);
   const auto answer = std::make_shared<MetadataAnswer>(std::move(call), std::move(decoded), view, identity.cluster_id, access);

@@ -6,6 +6,8 @@
 #include "broker/peers/heartbeat_responder.h"
 #include "protocol/base/testing/log_capture.h"
 #include "protocol/messages/api_versions.h"
+#include "protocol/messages/find_coordinator.h"
+#include "protocol/messages/metadata.h"
 #include "protocol/messages/peer_heartbeat.h"
 #include "protocol/messages/prepare_leader_change.h"
 
@@ -76,6 +78,17 @@ TEST_F(PrivateApisTest, BothNeedClusterActionAndAListenerForBrokers) {
             ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
   EXPECT_TRUE(send(heartbeat_, false).outcome().closed);
   EXPECT_TRUE(send(prepare, false).outcome().closed);
+}
+
+TEST_F(PrivateApisTest, AnIsolatedMinorityNamesNoLeaderOrCoordinator) {
+  start();
+  MetadataRequest all_topics;
+  all_topics.topics.emplace();
+  for (const bool withholds : {true, false}) {
+    broker_->services->get<ReplicaTable>().ack_hold().set_withholds_metadata(withholds);
+    EXPECT_EQ(send(all_topics).outcome().closed.has_value(), withholds);
+    EXPECT_EQ(send(FindCoordinatorRequest()).outcome().closed.has_value(), withholds);
+  }
 }
 
 TEST_F(PrivateApisTest, ApiVersionsListsNeither) {

@@ -136,14 +136,6 @@ TEST_F(LeaderChangeTest, W5AnIsolatedLeaderSendsItsClientsOn) {
   EXPECT_TRUE(produce(false).ok());
 }
 
-TEST_F(LeaderChangeTest, AnIsolatedLeaderWithAFollowerResumesAfterASessionTimeout) {
-  ASSERT_EQ(become(kOne, 1, {kOne, kTwo, kThree}), ErrorCode::NONE);
-  partition()->control().on_isolation({{kThree}, true});
-  EXPECT_FALSE(produce(false).ok());
-  partition()->control().on_isolation({{kThree}, false});
-  EXPECT_TRUE(produce(false).ok());
-}
-
 TEST_F(LeaderChangeTest, AnUnknownIsrIsNoReasonToKeepARemovedReplica) {
   ASSERT_TRUE(produce(false).ok());
   PartitionView reported_by_peer;

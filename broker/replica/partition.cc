@@ -208,7 +208,8 @@ void PartitionMonitor::on_isolation(const BrokerIsolation& isolation) {
   {
     StateLock lock(*log_->mutex);
     if (!leading()) return;
-    const bool is_blocked = guard_on("W5") && isolation.blocks(leading()->committed().isr);
+    const auto is_lost = [&](BrokerId id) { return std::ranges::count(isolation.lost_peers, id) > 0; };
+    const bool is_blocked = guard_on("W5") && std::ranges::any_of(leading()->committed().isr, is_lost);
     leadership()->is_isolated = is_blocked;
     leadership()->redirects_consumers = is_blocked && isolation.is_recent;
     if (is_blocked) parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);

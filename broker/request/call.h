@@ -47,7 +47,8 @@ enum class Departure { half_closed, closed, next_request };
 
 // A reason for Call::close() that is no fault of the peer, so the diagnosis omits it.
 inline constexpr std::string_view kControllerMustRetry = "the controller must repeat its request after this broker has checked that ZooKeeper's data is current";
-// Nor is this one.
+// Nor are these.
+inline constexpr std::string_view kMetadataIsStale = "this broker is isolated, so the client must ask another one for metadata";
 inline constexpr std::string_view kRequestMayBeLate = "its request may be a late copy, so a client that still waits must repeat it on a new connection";
 
 class AppendQueue;

@@ -177,16 +177,16 @@ std::vector<BrokerId> Reachability::late_peers(Duration lateness, MonoTime now) 
   return found;
 }
 
-std::vector<BrokerId> Reachability::possible_successors(Duration lateness, MonoTime now) const {
-  std::vector<BrokerId> found;
+Reachability::LostPeers Reachability::possible_successors(Duration lateness, MonoTime now) const {
+  LostPeers found;
   for (const auto& [id, peer] : peers_) {
-    // A peer that refuses connections has most likely been killed.
-    if (peer.is_exempt || peer.refusals > 0) continue;
+    if (peer.is_exempt) continue;
     if (now - peer.due < lateness) {
       if (peer.last.has_relay && !peer.last.lacks_zookeeper) return {};
     } else if (const auto& asked_at = peer.asked_without_zookeeper_at;
                !asked_at || now - *asked_at >= lateness + timing_.distant_interval()) {
-      found.push_back(id);
+      found.all.push_back(id);
+      if (peer.refusals == 0) found.silent.push_back(id);
     }
   }
   return found;

@@ -29,6 +29,10 @@ class Reachability {
     std::vector<BrokerId> lost_peers{};  // those that it would report if it had ZooKeeper
   };
   enum class Failure { other, refused, authentication };
+  struct LostPeers {
+    std::vector<BrokerId> all{};
+    std::vector<BrokerId> silent{};  // These do not refuse connections.
+  };
   struct Situation {
     BrokerId self, controller;
     bool has_reports = false;  // ZooKeeper has a failure report of any broker.
@@ -63,7 +67,7 @@ class Reachability {
   std::vector<BrokerId> late_peers(Duration lateness, MonoTime now) const;
   // Returns the late peers that may have replaced this broker, which lacks ZooKeeper. The result is
   // empty if a peer with ZooKeeper responds, because that one would report the new leaders.
-  std::vector<BrokerId> possible_successors(Duration lateness, MonoTime now) const;
+  LostPeers possible_successors(Duration lateness, MonoTime now) const;
 
  private:
   struct Peer {

@@ -58,7 +58,7 @@ TEST_F(ReachabilityTest, ASilentPeerThatTakesAPingIsBehindACut) {
 }
 
 TEST_F(ReachabilityTest, OnlyASilentPeerThatMayHaveZookeeperCanTakeOverUnnoticed) {
-  const auto successors = [&] { return core_.possible_successors(kTiming.silence, now_); };
+  const auto successors = [&] { return core_.possible_successors(kTiming.silence, now_).silent; };
   has_zookeeper_ = false;
   silent_ = {kPeer};
   after(2000);

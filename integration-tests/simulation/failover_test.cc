@@ -257,7 +257,7 @@ TEST_F(SimulatedFailoverTest, AnIsolatedRackAcknowledgesNoRecordThatItLoses) {
       cluster.network().block(outside, inside, Network::Block::drop);
     }
   }
-  cluster.run_for(Duration::seconds(3));
+  cluster.run_for(Duration::seconds(4));
   WriteProbe& probe = cluster.add_probe();
   probe.set_acks(1);
   probe.start(name.partition.value, state.leader.value, Duration::millis(500));
