@@ -6,6 +6,7 @@
 
 #include "broker/control/control_requests.h"
 #include "broker/control/coordinator_events.h"
+#include "broker/peers/peer_router.h"
 #include "broker/replica/replica_control.h"
 #include "coord/causes/problem.h"
 #include "coord/znodes/failure_report.h"
@@ -193,10 +194,16 @@ void ReplacedLeaders::on_lost_peers(const Reachability::LostPeers& peers) {
         brokers_text(peers.all));
   context_.services().get<ReplicaTable>().ack_hold().set_withholds_metadata(next.is_recent &&
                                                                             next.is_minority);
+  // A client whose transaction is being verified with a lost peer would wait for a timeout.
+  const auto fail_requests = [&router = context_.services().get<PeerRouter>(), next] {
+    for (const BrokerId id : next.lost_peers) router.reconnect(id);
+  };
   context_.services().get<ControlRequests>().run_without_zookeeper(
-      [&replicas = context_.services().get<ReplicaTable>(), next] {
+      [&replicas = context_.services().get<ReplicaTable>(), &loop = context_.loop(), next,
+       fail_requests] {
         for (const PartitionPtr& partition : replicas.all())
           partition->control().on_isolation(next);
+        loop.post(fail_requests);
       });
 }
 

@@ -589,7 +589,8 @@ void Connection::on_sent() {
 void Connection::on_all_sent() {
   if (state_.is_closing()) {
     if (authentication_ && !authentication_->is_complete()) lane_.server.connections->on_authentication_failed(peer_->listener);
-    if (close_reason_ != kControllerMustRetry && close_reason_ != kRequestMayBeLate && close_reason_ != kMetadataIsStale)
+    if (close_reason_ != kControllerMustRetry && close_reason_ != kRequestMayBeLate && close_reason_ != kMetadataIsStale &&
+        close_reason_ != kRequestWasDropped)
       lane_.server.note_refusal({peer_->address, peer_->principal, "", "Its connection was closed: " + close_reason_ + ".", ""});
     close(close_reason_);
   } else if (order_.size() == 0 && !state_.reads_requests()) {

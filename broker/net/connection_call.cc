@@ -5,7 +5,7 @@
 namespace quokka {
 
 ConnectionCall::~ConnectionCall() {
-  if (!settled_) settle({Outcome::Kind::close, {}, "a request was dropped without an answer"});
+  if (!settled_) settle({Outcome::Kind::close, {}, std::string(kRequestWasDropped)});
 }
 
 void ConnectionCall::settle(Outcome outcome) {

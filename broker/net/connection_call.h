@@ -9,6 +9,9 @@
 
 namespace quokka {
 
+// A handler drops a request if its client has gone, which is no refusal of that client.
+inline constexpr std::string_view kRequestWasDropped = "a request was dropped without an answer";
+
 class ConnectionCall final : public Call {
  public:
   explicit ConnectionCall(std::shared_ptr<Exchange> exchange) : exchange_(std::move(exchange)) {}

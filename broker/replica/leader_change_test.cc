@@ -127,6 +127,7 @@ TEST_F(LeaderChangeTest, W5AnIsolatedLeaderSendsItsClientsOn) {
   partition()->control().on_isolation({{kTwo}, true});
   EXPECT_EQ(acks, (std::vector{ErrorCode::NONE, ErrorCode::NOT_LEADER_OR_FOLLOWER}));
   EXPECT_EQ(produce(false).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(partition()->begin_verification({}).code(), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   EXPECT_EQ(consume(0), ErrorCode::NONE);
   EXPECT_EQ(consume(1), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   partition()->control().on_isolation({{kTwo}, false});

@@ -465,7 +465,7 @@ Result<Partition::Appended> PartitionMonitor::add(Append& append, WallTime now, 
 
 Result<std::optional<TransactionGuard>> PartitionMonitor::begin_verification(const ProducerBatch& batch) {
   StateLock lock(*log_->mutex);
-  if (!leading()) return not_leader(name_);
+  if (!leading() || leadership()->is_isolated) return not_leader(name_);
   return log_->log->begin_verification(batch, surroundings_.clock.wall_now());
 }
 

@@ -121,6 +121,11 @@ void TransactionShard::perform(TransactionEffects effects, bool settled) {
   for (const auto& [request, answer] : effects.answers) {
     auto node = waiting_.extract(request);
     if (node.empty()) continue;
+    // An isolated coordinator never completes the previous transaction, so the client must not keep retrying here.
+    if (answer.error == ErrorCode::CONCURRENT_TRANSACTIONS && journal_.may_be_outdated()) {
+      node.mapped()({ErrorCode::NOT_COORDINATOR, {}});
+      continue;
+    }
     // CONCURRENT_TRANSACTIONS is the answer just because something is not committed.
     if (settled || answer.error == ErrorCode::CONCURRENT_TRANSACTIONS) {
       node.mapped()(answer);
