@@ -21,6 +21,7 @@ void ControlPlaneWatch::check(const std::set<BrokerId>& brokers,
     Contact& contact = contacts_.try_emplace(id, Contact{now}).first->second;
     if (!responds(id)) {
       contact = {now, 0, contact.is_cut};
+      if (contact.is_cut) probe(id, patience);
       continue;
     }
     if (!contact.is_cut && ++contact.unanswered_checks > kChecksNeeded &&

@@ -8,14 +8,18 @@
 namespace quokka {
 namespace {
 
-bool leaves_minority(const std::vector<BrokerId>& lost, const BrokerViews& brokers) {
-  if (lost.empty()) return false;
-  std::set<std::optional<std::string>> racks, reached;
+bool is_in_minority(BrokerId self, const Reachability::LostPeers& lost,
+                    const BrokerViews& brokers) {
+  if (lost.all.empty()) return false;
+  std::set<std::optional<std::string>> racks, reached_racks;
   for (const BrokerView& each : brokers) {
-    racks.insert(each.rack);
-    if (std::ranges::count(lost, each.id) == 0) reached.insert(each.rack);
+    const bool is_reached = each.id == self || std::ranges::count(lost.reached, each.id) > 0;
+    if (is_reached) reached_racks.insert(each.rack);
+    if (is_reached || std::ranges::count(lost.all, each.id) > 0) racks.insert(each.rack);
   }
-  return lost.size() * 2 >= brokers.size() || reached.size() * 2 < racks.size();
+  const size_t reached = lost.reached.size() + 1;
+  return lost.all.size() > reached || lost.silent.size() >= reached ||
+         reached_racks.size() * 2 < racks.size();
 }
 
 }  // namespace
@@ -23,15 +27,13 @@ bool leaves_minority(const std::vector<BrokerId>& lost, const BrokerViews& broke
 BrokerIsolation IsolationRule::update(const Reachability::LostPeers& lost,
                                       const BrokerViews& brokers, Duration session_timeout,
                                       MonoTime now) {
-  const bool is_minority = leaves_minority(lost.all, brokers);
-  if (!is_minority && lost.silent.empty()) {
-    since_.reset();
-    return {};
-  }
-  since_ = since_.value_or(now);
-  const bool is_recent = now - *since_ < session_timeout;
-  if (!is_minority && !is_recent) return {};
-  return {is_minority ? lost.all : lost.silent, is_recent, is_minority};
+  const bool is_minority = is_in_minority(self_, lost, brokers);
+  const std::vector<BrokerId>& peers = is_minority ? lost.all : lost.silent;
+  if (!std::ranges::includes(peers_, peers)) grown_at_ = now;
+  peers_ = peers;
+  const bool is_recent = now - grown_at_ < session_timeout;
+  if (peers.empty() || !(is_minority || is_recent)) return {};
+  return {peers, is_recent, is_minority};
 }
 
 Problem explain_isolation(BrokerId self, const BrokerIsolation& isolation) {

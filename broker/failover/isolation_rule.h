@@ -1,7 +1,7 @@
 // Decides whether a broker without ZooKeeper counts as isolated. PURE.
 #pragma once
 
-#include <optional>
+#include <vector>
 
 #include "broker/replica/broker_isolation.h"
 #include "coord/causes/problem.h"
@@ -15,11 +15,15 @@ namespace quokka {
 // session timeout. ReplacedLeaders owns this object and calls it on the coordination loop.
 class IsolationRule {
  public:
+  explicit IsolationRule(BrokerId self) : self_(self) {}
+
   BrokerIsolation update(const Reachability::LostPeers& lost, const BrokerViews& brokers,
                          Duration session_timeout, MonoTime now);
 
  private:
-  std::optional<MonoTime> since_;
+  const BrokerId self_;
+  std::vector<BrokerId> peers_;  // the lost ones that count, in ascending order
+  MonoTime grown_at_;
 };
 
 // `isolation` must have lost peers.

@@ -100,6 +100,7 @@ void adopt_leaders(Services& services, const PartitionLeaders& leaders) {
     // The rest of the state is unknown. A controller on this broker ignores a state without an ISR.
     newer.isr.clear();
     newer.eligibility = {};
+    newer.eligibility.outage_epoch = known->eligibility.outage_epoch;
     if (update.topics.empty() || update.topics.back().id != topic->id)
       update.topics.push_back({topic->name, topic->id, {}});
     update.topics.back().partitions.push_back(std::move(newer));

@@ -46,7 +46,7 @@ class ReplacedLeaders final : public ZookeeperListener {
   NodeContext& context_;
   ZookeeperSession& session_;
   BrokerIsolation isolation_;
-  IsolationRule isolation_rule_;
+  IsolationRule isolation_rule_{context_.self()};
   bool is_listing_ = false;
   std::map<std::string, TopicPartition> watched_;  // by the path of the state znode
   std::map<std::string, States> found_;            // by topic; they name another leader

@@ -86,6 +86,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
     std::vector<RecordError> record_errors;
     bool is_waiting = false;
     bool may_be_stored = false;
+    bool was_not_leader = false;  // when the verification should have begun
     bool is_abandoned = false;  // rejected while its batch was still in the AppendQueue
     std::optional<ErrorCode> committed{};  // it may be reported before the append is
     std::optional<ErrorCode> twin_refused{};  // of other records for this partition, which the version does not allow
@@ -274,6 +275,7 @@ std::vector<size_t> Produce::begin_verification(const ClusterView& view) {
       continue;
     }
     const auto guard = partition->begin_verification(producer_batch(*batch));
+    outcome.was_not_leader = guard.code() == ErrorCode::NOT_LEADER_OR_FOLLOWER;
     if (!guard || !*guard) continue;
     outcome.guard = **guard;
     outcome.producer = {batch->producer_id(), batch->producer_epoch()};
@@ -396,6 +398,11 @@ void Produce::append(size_t index, const ClusterView& view) {
   const Result<Partition::AppendPermit> permit = ask_permit(*partition, outcome, first, queue);
   if (permit.code() == kTopicIsMirror) outcome.message = permit.error().message;
   if (!permit) return fail(outcome, permit.code());
+  // The batch has not been verified, so the log would reject it with a fatal error.
+  if (outcome.was_not_leader) {
+    remember_early(outcome);
+    return fail(outcome, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  }
 
   // The frame is ours to change: offsets are patched in place.
   const MutableBytes writable(const_cast<uint8_t*>(records.data()), records.size());

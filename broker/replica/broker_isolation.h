@@ -12,8 +12,8 @@ namespace quokka {
 struct BrokerIsolation {
   // A leader rejects writes if its ISR has one of these brokers. It could not commit them anyway.
   std::vector<BrokerId> lost_peers{};
-  bool is_recent = false;    // It began less than a ZooKeeper session timeout ago.
-  bool is_minority = false;  // The lost peers are half of the brokers, or most of the racks.
+  bool is_recent = false;    // A peer was lost less than a ZooKeeper session timeout ago.
+  bool is_minority = false;  // The lost peers probably have ZooKeeper; see IsolationRule.
 
   bool operator==(const BrokerIsolation&) const = default;
 };

@@ -121,7 +121,7 @@ void TransactionShard::perform(TransactionEffects effects, bool settled) {
   for (const auto& [request, answer] : effects.answers) {
     auto node = waiting_.extract(request);
     if (node.empty()) continue;
-    // An isolated coordinator never completes the previous transaction, so the client must not keep retrying here.
+    // If this coordinator has been replaced, it never completes the previous transaction, so the client must look it up again.
     if (answer.error == ErrorCode::CONCURRENT_TRANSACTIONS && journal_.may_be_outdated()) {
       node.mapped()({ErrorCode::NOT_COORDINATOR, {}});
       continue;

@@ -183,10 +183,13 @@ Reachability::LostPeers Reachability::possible_successors(Duration lateness, Mon
     if (peer.is_exempt) continue;
     if (now - peer.due < lateness) {
       if (peer.last.has_relay && !peer.last.lacks_zookeeper) return {};
+      found.reached.push_back(id);
     } else if (const auto& asked_at = peer.asked_without_zookeeper_at;
                !asked_at || now - *asked_at >= lateness + timing_.distant_interval()) {
       found.all.push_back(id);
       if (peer.refusals == 0) found.silent.push_back(id);
+    } else {
+      found.reached.push_back(id);
     }
   }
   return found;

@@ -31,7 +31,8 @@ class Reachability {
   enum class Failure { other, refused, authentication };
   struct LostPeers {
     std::vector<BrokerId> all{};
-    std::vector<BrokerId> silent{};  // These do not refuse connections.
+    std::vector<BrokerId> silent{};   // These do not refuse connections.
+    std::vector<BrokerId> reached{};  // The state of any other peer is unknown.
   };
   struct Situation {
     BrokerId self, controller;
