@@ -61,6 +61,8 @@ FailoverSubsystem::FailoverSubsystem(NodeContext& context)
       postponed_work_(context),
       board_(context.services().get<ZookeeperSession>(), context.loop(), context.self(),
              [this] {
+               reports_changed_at_ = context_.loop().now();
+               if (!replica_tick_.is_pending()) plan_replica_tick();
                apply_reports();
                publish_reports();
              }),
@@ -195,11 +197,6 @@ void FailoverSubsystem::apply_reports() {
   const std::vector<DatedReport> reports =
       timing_.is_on() ? board_.reports() : std::vector<DatedReport>();
   const ClusterViewPtr view = context_.view().get();
-  if (reports != reports_) {
-    reports_ = reports;
-    reports_changed_at_ = now;
-    if (!replica_tick_.is_pending()) plan_replica_tick();
-  }
   heartbeats_.set_has_reports(std::ranges::any_of(
       reports, [](const DatedReport& each) { return each.report.evidence != Evidence::stranded; }));
   const Accusations before = std::exchange(

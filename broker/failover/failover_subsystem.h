@@ -62,7 +62,6 @@ class FailoverSubsystem final : public Subsystem {
   LeaderChangeClient leader_changes_;
   FailoverLog log_;
   bool is_deposing_ = false;
-  std::vector<DatedReport> reports_;
   MonoTime reports_changed_at_;
   Scope scope_;
   Scope::Timer grace_{scope_}, replica_tick_{scope_};

@@ -369,7 +369,11 @@ Result<Partition::AppendPermit> Produce::ask_permit(Partition& partition, const 
   const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt;
   const std::optional<ProducerBatch> rejected_early =
       batch ? queue.early_batches().take(outcome.topic, outcome.partition, batch->producer_id, loop_.now()) : std::nullopt;
-  return partition.permit_append(request().acks, batch, queue.is_backlogged(partition), rejected_early);
+  Result<Partition::AppendPermit> permit = partition.permit_append(request().acks, batch, queue.is_backlogged(partition), rejected_early);
+  if (!permit || !outcome.was_not_leader) return permit;
+  // The batch has not been verified, so the log would reject it with a fatal error.
+  remember_early(outcome);
+  return Error{ErrorCode::NOT_LEADER_OR_FOLLOWER, "the leadership has begun during the request"};
 }
 
 void Produce::append(size_t index, const ClusterView& view) {
@@ -398,11 +402,6 @@ void Produce::append(size_t index, const ClusterView& view) {
   const Result<Partition::AppendPermit> permit = ask_permit(*partition, outcome, first, queue);
   if (permit.code() == kTopicIsMirror) outcome.message = permit.error().message;
   if (!permit) return fail(outcome, permit.code());
-  // The batch has not been verified, so the log would reject it with a fatal error.
-  if (outcome.was_not_leader) {
-    remember_early(outcome);
-    return fail(outcome, ErrorCode::NOT_LEADER_OR_FOLLOWER);
-  }
 
   // The frame is ours to change: offsets are patched in place.
   const MutableBytes writable(const_cast<uint8_t*>(records.data()), records.size());
