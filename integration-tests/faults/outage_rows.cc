@@ -67,6 +67,7 @@ const ClientKeys kDefaultClientTimeouts = {
 // From docs/guides/failover.md.
 const ClientKeys kAdvisedClientTimeouts = {{"socket.timeout.ms", "2000"},
                                            {"request.timeout.ms", "1500"},
+                                           {"socket.connection.setup.timeout.ms", "2000"},
                                            {"enable.sparse.connections", "false"},
                                            {"coordinator.query.interval.ms", "1000"}};
 
