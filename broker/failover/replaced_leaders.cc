@@ -174,6 +174,8 @@ void ReplacedLeaders::set_suspected(bool is_suspected) {
 
 void ReplacedLeaders::on_leaders(PartitionLeaders leaders) {
   if (context_.is_stopping()) return;
+  informed_until_ =
+      context_.loop().now() + Duration::millis(context_.config().zookeeper_session_timeout_ms);
   Services& services = context_.services();
   services.get<ControlRequests>().run_without_zookeeper(
       [&services, leaders = std::move(leaders)] { adopt_leaders(services, leaders); });
@@ -183,6 +185,9 @@ void ReplacedLeaders::on_lost_peers(const Reachability::LostPeers& peers) {
   const BrokerIsolation next = isolation_rule_.update(
       peers, context_.view().get()->brokers(),
       Duration::millis(context_.config().zookeeper_session_timeout_ms), context_.loop().now());
+  // A peer that this broker cannot reach may still send it the new leaders.
+  context_.services().get<ReplicaTable>().ack_hold().set_withholds_metadata(
+      next.is_recent && next.is_minority && context_.loop().now() >= informed_until_);
   if (next == std::exchange(isolation_, next)) return;
   if (!next.lost_peers.empty())
     log_warn("{}", explain_isolation(context_.self(), next).cause);
@@ -193,8 +198,6 @@ void ReplacedLeaders::on_lost_peers(const Reachability::LostPeers& peers) {
         "Assuming that ZooKeeper is down for all brokers, and accepting acks=1 again. Those "
         "records will be lost if it is reachable for {}",
         brokers_text(peers.all));
-  context_.services().get<ReplicaTable>().ack_hold().set_withholds_metadata(next.is_recent &&
-                                                                            next.is_minority);
   // A client whose transaction is being verified with a lost peer would wait for a timeout.
   const auto fail_requests = [&router = context_.services().get<PeerRouter>(), next] {
     for (const BrokerId id : next.lost_peers) router.reconnect(id);

@@ -46,6 +46,7 @@ class ReplacedLeaders final : public ZookeeperListener {
   NodeContext& context_;
   ZookeeperSession& session_;
   BrokerIsolation isolation_;
+  MonoTime informed_until_;  // The leaders from a peer count as current until then.
   IsolationRule isolation_rule_{context_.self()};
   bool is_listing_ = false;
   std::map<std::string, TopicPartition> watched_;  // by the path of the state znode

@@ -257,6 +257,24 @@ TEST_F(IdleFollowerTest, TheFollowersNextRequestEndsTheWait) {
   EXPECT_TRUE(requester->session_id);
 }
 
+TEST_F(FetchReaderTest, AFollowerOutsideTheIsrSendsItsConsumersToTheLeader) {
+  ClusterUpdate update;
+  update.brokers = view_.get()->brokers();
+  update.topics = {*view_.get()->topic(kPartition.topic)};
+  for (const int32_t index : {0, 1}) {
+    PartitionView& state = update.topics[0].partitions.edit(static_cast<size_t>(index));
+    state.leader = testing::kTwo;
+    state.leader_epoch = LeaderEpoch(1);
+    state.isr = {testing::kTwo, index == 0 ? kOne : testing::kThree};
+    ASSERT_EQ(on_.become(state.leader, 1, state.isr, false, index), ErrorCode::NONE);
+  }
+  view_.apply(update);
+  query_.leader_only = false;
+  EXPECT_EQ(fetch()->errors, (std::vector{ErrorCode::NONE, ErrorCode::NOT_LEADER_OR_FOLLOWER}));
+  on_.table->ack_hold().set_withholds_metadata(true);
+  EXPECT_EQ(fetch()->errors, std::vector(2, ErrorCode::NOT_LEADER_OR_FOLLOWER));
+}
+
 TEST_F(FetchReaderTest, AWarmFetchCompletesAtOnce) {
   EXPECT_EQ(fetch()->bytes, (Sizes{3 * batch_, 3 * batch_}));
   EXPECT_TRUE(pending_.expired());

@@ -18,6 +18,12 @@ void PartitionReader::look_up(const FetchQuery& query, const FetchRequester& req
                               std::span<FetchWish> wishes,
                               std::span<FetchedPartition> partitions) const {
   const ClusterViewPtr view = view_.get();
+  // A consumer stays on a follower until it gets an error, even if no new records arrive there.
+  const bool is_consumer = query.isolation != Isolation::log_end && !query.leader_only;
+  const auto is_stale_follower = [this](const PartitionView& state) {
+    return state.leader.value >= 0 && state.leader != self_ &&
+           (std::ranges::count(state.isr, self_) == 0 || replicas_.ack_hold().withholds_metadata());
+  };
   const auto find = [&](FetchWish& wish, PartitionPtr& replica) {
     if (!wish.topic || query.uses_topic_ids) {
       const TopicView* topic = view->topic(wish.topic_id);
@@ -30,12 +36,15 @@ void PartitionReader::look_up(const FetchQuery& query, const FetchRequester& req
     }
     const std::string& name = *wish.topic;
     if (!requester.may_read(name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
-    if (name.size() > kTopicNameBytesMax || view->partition(name, wish.partition) == nullptr)
-      return unknown_partition_error(*view);
+    const PartitionView* state =
+        name.size() > kTopicNameBytesMax ? nullptr : view->partition(name, wish.partition);
+    if (state == nullptr) return unknown_partition_error(*view);
     PartitionPtr found = replicas_.find(name, wish.partition);
     if (!found) return missing_partition_error(replicas_, *view, name, wish.partition);
     if (query.uses_topic_ids && !found->topic_id().is_zero() && found->topic_id() != wish.topic_id)
       return ErrorCode::INCONSISTENT_TOPIC_ID;
+    if (is_consumer && is_stale_follower(*state) && !found->state().is_leader)
+      return ErrorCode::NOT_LEADER_OR_FOLLOWER;
     replica = std::move(found);
     return ErrorCode::NONE;
   };
