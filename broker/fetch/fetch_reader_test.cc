@@ -268,11 +268,14 @@ TEST_F(FetchReaderTest, AFollowerOutsideTheIsrSendsItsConsumersToTheLeader) {
     state.isr = {testing::kTwo, index == 0 ? kOne : testing::kThree};
     ASSERT_EQ(on_.become(state.leader, 1, state.isr, false, index), ErrorCode::NONE);
   }
+  update.brokers.push_back({testing::kTwo, {}, std::nullopt, {}, true});
   view_.apply(update);
   query_.leader_only = false;
   EXPECT_EQ(fetch()->errors, (std::vector{ErrorCode::NONE, ErrorCode::NOT_LEADER_OR_FOLLOWER}));
   on_.table->ack_hold().set_withholds_metadata(true);
   EXPECT_EQ(fetch()->errors, std::vector(2, ErrorCode::NOT_LEADER_OR_FOLLOWER));
+  query_.replica = BrokerId(-2);  // as in kafka-replica-verification.sh
+  EXPECT_EQ(fetch()->errors, std::vector(2, ErrorCode::NONE));
 }
 
 TEST_F(FetchReaderTest, AWarmFetchCompletesAtOnce) {

@@ -19,9 +19,11 @@ void PartitionReader::look_up(const FetchQuery& query, const FetchRequester& req
                               std::span<FetchedPartition> partitions) const {
   const ClusterViewPtr view = view_.get();
   // A consumer stays on a follower until it gets an error, even if no new records arrive there.
-  const bool is_consumer = query.isolation != Isolation::log_end && !query.leader_only;
-  const auto is_stale_follower = [this](const PartitionView& state) {
-    return state.leader.value >= 0 && state.leader != self_ &&
+  const bool is_consumer = query.replica.value == -1 && !query.is_inspection && !query.leader_only;
+  const auto is_stale_follower = [&](const PartitionView& state) {
+    // Under a Kafka controller, no broker has heartbeats, and a new ISR can arrive much later.
+    const BrokerView* leader = view->broker(state.leader);
+    return leader != nullptr && leader->has_heartbeats && state.leader != self_ &&
            (std::ranges::count(state.isr, self_) == 0 || replicas_.ack_hold().withholds_metadata());
   };
   const auto find = [&](FetchWish& wish, PartitionPtr& replica) {

@@ -265,11 +265,12 @@ std::vector<size_t> Produce::begin_verification(const ClusterView& view) {
   std::vector<size_t> places;
   for (size_t i = 0; i < outcomes_.size(); ++i) {
     Outcome& outcome = outcomes_[i];
-    if (outcome.error != ErrorCode::NONE || !outcome.records || view.partition(outcome.topic, outcome.partition) == nullptr) continue;
+    if (outcome.error != ErrorCode::NONE || !outcome.records) continue;
     const auto batch = BatchCursor(*outcome.records).next();
     if (!batch || !batch->is_v2() || !batch->is_transactional() || !batch->has_producer_id()) continue;
     const PartitionPtr partition = parts_.replicas.find(outcome.topic, outcome.partition);
-    if (!partition) continue;
+    outcome.was_not_leader = !partition || view.partition(outcome.topic, outcome.partition) == nullptr;
+    if (outcome.was_not_leader) continue;
     if (!guard_on("H50 f") || !parts_.verifier.enabled()) {
       outcome.guard = TransactionGuard::trusted();
       continue;
