@@ -276,8 +276,13 @@ class TakeOverTest : public testing::Test {
 
   std::string ends_of_logs() const {
     std::string text;
-    for (const int id : cluster_->broker_ids())
+    for (const int id : cluster_->broker_ids()) {
       text += fmt::format("\nBroker {}:\n{}", id, cluster_->broker(id).last_lines());
+      // After a failed start, Kafka's log ends with its shutdown, and not with the cause.
+      const std::string log = cluster_->broker(id).output();
+      if (const size_t at = log.rfind("Fatal error during"); at != std::string::npos)
+        text += log.substr(at, 3000);
+    }
     return text;
   }
 
