@@ -186,7 +186,7 @@ void ReplacedLeaders::on_lost_peers(const Reachability::LostPeers& peers) {
       peers, context_.view().get()->brokers(),
       Duration::millis(context_.config().zookeeper_session_timeout_ms), context_.loop().now());
   // A peer that this broker cannot reach may still send it the new leaders.
-  context_.services().get<ReplicaTable>().ack_hold().set_withholds_metadata(
+  context_.services().get<ReplicaTable>().set_withholds_metadata(
       next.is_recent && next.is_minority && context_.loop().now() >= informed_until_);
   if (next == std::exchange(isolation_, next)) return;
   if (!next.lost_peers.empty())
@@ -196,7 +196,7 @@ void ReplacedLeaders::on_lost_peers(const Reachability::LostPeers& peers) {
   else
     log_warn(
         "Assuming that ZooKeeper is down for all brokers, and accepting acks=1 again. Those "
-        "records will be lost if it is reachable for {}",
+        "records will be set aside if it is reachable for {}",
         brokers_text(peers.all));
   // A client whose transaction is being verified with a lost peer would wait for a timeout.
   const auto fail_requests = [&router = context_.services().get<PeerRouter>(), next] {

@@ -272,7 +272,7 @@ TEST_F(FetchReaderTest, AFollowerOutsideTheIsrSendsItsConsumersToTheLeader) {
   view_.apply(update);
   query_.leader_only = false;
   EXPECT_EQ(fetch()->errors, (std::vector{ErrorCode::NONE, ErrorCode::NOT_LEADER_OR_FOLLOWER}));
-  on_.table->ack_hold().set_withholds_metadata(true);
+  on_.table->set_withholds_metadata(true);
   EXPECT_EQ(fetch()->errors, std::vector(2, ErrorCode::NOT_LEADER_OR_FOLLOWER));
   query_.replica = BrokerId(-2);  // as in kafka-replica-verification.sh
   EXPECT_EQ(fetch()->errors, std::vector(2, ErrorCode::NONE));

@@ -84,7 +84,7 @@ Found find(const Parts& parts, const ClusterView& view, std::string_view listene
 
 void handle(CallPtr call, Decoded<FindCoordinatorRequest> decoded, ViewHolder& views, GroupCoordinator& groups, TransactionCoordinator& transactions,
             ShareCoordinator& shares, TopicCreator& topic_creator, ReplicaTable& replicas, const Access& access) {
-  if (replicas.ack_hold().withholds_metadata()) return call->close(kMetadataIsStale);
+  if (replicas.withholds_metadata()) return call->close(kMetadataIsStale);
   const Parts parts{views, groups, transactions, shares, topic_creator, access, requester_of(*call)};
   const FindCoordinatorRequest& request = decoded.request;
   const int16_t version = call->version();

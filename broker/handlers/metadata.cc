@@ -76,7 +76,7 @@ void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration&
             ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, ReplicaTable& replicas, const Access& access) {
   // Tools such as `quokka explain` ask only for the brokers.
   const bool wants_topics = !decoded.request.topics || !decoded.request.topics->empty() || call->version() == 0;
-  if (wants_topics && replicas.ack_hold().withholds_metadata()) return call->close(kMetadataIsStale);
+  if (wants_topics && replicas.withholds_metadata()) return call->close(kMetadataIsStale);
   const ClusterViewPtr view = view_holder.get();
   const MutationQuota quota(quotas, *call, kNeverStrict);
   const auto answer = std::make_shared<MetadataAnswer>(std::move(call), std::move(decoded), view, identity.cluster_id, access);

@@ -85,7 +85,7 @@ TEST_F(PrivateApisTest, AnIsolatedMinorityNamesNoLeaderOrCoordinator) {
   MetadataRequest all_topics;
   all_topics.topics.emplace();
   for (const bool withholds : {true, false}) {
-    broker_->services->get<ReplicaTable>().ack_hold().set_withholds_metadata(withholds);
+    broker_->services->get<ReplicaTable>().set_withholds_metadata(withholds);
     EXPECT_EQ(send(all_topics).outcome().closed.has_value(), withholds);
     EXPECT_EQ(send(FindCoordinatorRequest()).outcome().closed.has_value(), withholds);
   }

@@ -74,11 +74,6 @@ class AckHold {
     return until(now) > now || is_cut_off(now);
   }
 
-  // An isolated minority does not name leaders or coordinators for a while, because its clients
-  // would not ask another broker as long as this one responds.
-  void set_withholds_metadata(bool withholds) { withholds_metadata_ = withholds; }
-  bool withholds_metadata() const { return withholds_metadata_; }
-
   // Returns the end of the latest hold, at which the caller must ask again. The first caller after
   // a pause of the process begins the hold, because no timer has run yet.
   MonoTime until(MonoTime now) {
@@ -97,7 +92,7 @@ class AckHold {
   // A run of this many slow heartbeats shows that no witness sends fast ones.
   static constexpr int64_t kSlowHeartbeatsMax = 8;
 
-  std::atomic<bool> has_witnesses_{false}, withholds_metadata_{false};
+  std::atomic<bool> has_witnesses_{false};
   std::atomic<int64_t> slow_heartbeats_{kNone};  // consecutive ones; kNone before any heartbeat
   std::atomic<int64_t> silence_us_{0};
   std::atomic<int64_t> session_timeout_us_{0};

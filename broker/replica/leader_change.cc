@@ -17,7 +17,8 @@ void prepare_leader_change(const std::vector<PartitionPtr>& partitions, Loop& lo
     if (*behind > 0)
       log_warn(
           "The followers of {} partitions have not caught up within {} s before a leader change. "
-          "Records that were written with acks=1 and are missing on the new leader will be lost",
+          "Records that were written with acks=1 and are missing on the new leader will be set "
+          "aside",
           *behind, kCatchUpTimeMax.to_millis() / 1000);
     done(*behind == 0);
   });

@@ -40,6 +40,12 @@ class LeaderChangeTest : public ::testing::Test, public testing::ReplicasOnMemor
     ASSERT_TRUE(fetch_as(kTwo, end).ok());
     loop.run_ready();
   }
+  void follow_leader_with(int64_t records) {
+    ASSERT_EQ(become(kTwo, 1, {kTwo}), ErrorCode::NONE);
+    const EpochEnd end{LeaderEpoch(0), Offset(records)};
+    ASSERT_TRUE(partition()->follower().truncate_diverging(LeaderEpoch(1), end).ok());
+    ASSERT_EQ(log_end(), Offset(records));
+  }
 
   std::optional<bool> ready_;
 };
@@ -135,6 +141,53 @@ TEST_F(LeaderChangeTest, W5AnIsolatedLeaderSendsItsClientsOn) {
   EXPECT_EQ(consume(1), ErrorCode::NONE);
   partition()->control().on_isolation({{kThree}, true});
   EXPECT_TRUE(produce(false).ok());
+}
+
+TEST_F(LeaderChangeTest, AReplacedLeaderKeepsTheAcknowledgedRecordsThatItTruncates) {
+  ASSERT_FALSE(waits());
+  ASSERT_FALSE(waits());
+  follow_leader_with(1);
+  EXPECT_EQ(strays(), 1u);
+}
+
+TEST_F(LeaderChangeTest, ARecordThatWasAcknowledgedAfterAHoldIsKeptToo) {
+  table->ack_hold().begin(loop.now());
+  ASSERT_TRUE(waits());
+  loop.advance(Duration::seconds(3));
+  follow_leader_with(0);
+  EXPECT_EQ(strays(), 1u);
+}
+
+TEST_F(LeaderChangeTest, RecordsWithoutAnAcknowledgementNeedNoCopy) {
+  ASSERT_FALSE(waits());
+  ASSERT_TRUE(produce()->waits);
+  prepare();
+  ASSERT_TRUE(waits());
+  follow_leader_with(1);
+  EXPECT_EQ(strays(), 0u);
+}
+
+TEST_F(LeaderChangeTest, AReplacedLeaderKeepsItsAcknowledgedRecordsOnceIfItIsStopped) {
+  ASSERT_FALSE(waits());
+  ASSERT_EQ(become(kTwo, 1, {kTwo}), ErrorCode::NONE);
+  for (const bool removes : {false, true}) {
+    ASSERT_EQ(table->stop(testing::kPartition, LeaderEpoch(2), removes), ErrorCode::NONE);
+    EXPECT_EQ(strays(), 1u);
+  }
+}
+
+TEST_F(LeaderChangeTest, ALeaderThatIsReassignedKeepsItsUnreplicatedAcknowledgedRecords) {
+  ASSERT_FALSE(waits());
+  ASSERT_EQ(table->stop(testing::kPartition, LeaderEpoch(1), true), ErrorCode::NONE);
+  EXPECT_EQ(strays(), 1u);
+}
+
+TEST_F(LeaderChangeTest, AnExpiredPreparationAcknowledgesNothing) {
+  ASSERT_TRUE(produce()->waits);
+  prepare();
+  loop.advance(Duration::seconds(10));
+  follow_leader_with(0);
+  EXPECT_EQ(strays(), 0u);
 }
 
 TEST_F(LeaderChangeTest, AnUnknownIsrIsNoReasonToKeepARemovedReplica) {

@@ -55,9 +55,12 @@ void ParkedRequests::release_replicated(Offset high_watermark, ReleasedRequests&
 
 void ParkedRequests::end_holds(MonoTime now, Offset durable_end, ReleasedRequests& released) {
   for (Ack& parked : std::exchange(held_, {})) {
-    if (parked.give_up > now)
+    if (parked.give_up > now) {
       held_.push_back(std::move(parked));
-    else if (parked.required > durable_end)
+      continue;
+    }
+    if (parked.is_for_producer) on_unreplicated_ack(parked.required);
+    if (parked.required > durable_end)
       insert(flushes_, std::move(parked));
     else
       released.acks.emplace_back(std::move(parked.done), ErrorCode::NONE);

@@ -2,6 +2,7 @@
 // the low watermark.
 #pragma once
 
+#include <algorithm>
 #include <boost/container/deque.hpp>
 #include <memory>
 #include <utility>
@@ -42,6 +43,7 @@ class ParkedRequests {
     Offset required;  // the high watermark or the recovery point must reach this offset
     MonoTime give_up;
     AckCallback done;
+    bool is_for_producer = true;  // It is false for the wait of PrepareLeaderChange.
   };
 
   void park_until_committed(Ack ack) { insert(commits_, std::move(ack)); }
@@ -75,6 +77,12 @@ class ParkedRequests {
   size_t ack_count() const { return commits_.size() + held_.size() + flushes_.size(); }
   size_t fetch_count() const { return consumers_.size() + followers_.size(); }
 
+  // acks=1 has not waited for the replication of the records before `end`. If this replica becomes
+  // a follower, it must keep a copy of those that it truncates.
+  void on_unreplicated_ack(Offset end) { acknowledged_end_ = std::max(acknowledged_end_, end); }
+  void forget_acks_from(Offset offset) { acknowledged_end_ = std::min(acknowledged_end_, offset); }
+  Offset acknowledged_end() const { return acknowledged_end_; }
+
  private:
   struct Deletion {
     Offset target;  // of the low watermark
@@ -94,6 +102,7 @@ class ParkedRequests {
   std::vector<FetchWaiterPtr> consumers_;
   std::vector<FetchWaiterPtr> followers_;
   std::vector<Deletion> deletions_;
+  Offset acknowledged_end_{0};
 };
 
 }  // namespace quokka

@@ -391,6 +391,7 @@ void PartitionMonitor::await_ack(Append& append, Afterwards& after) {
     if (const auto until = held_acks_.hold_until(surroundings_.clock.now(), is_disk_suspected, leading()->has_enough_replicas()))
       return held_acks_.hold(take_ack(*until), after.end_holds_at);
   }
+  parked_.on_unreplicated_ack(required);
   if (is_unsynced(log) && log.local().recovery_point() < required) parked_.park_until_flushed(take_ack(append.terms.give_up));
 }
 
@@ -403,7 +404,7 @@ bool PartitionMonitor::hold_acks(MonoTime until, AckCallback replicated) {
     if (!leading()) return false;
     const Offset end = log_->log->log_end();
     if (leading()->high_watermark() >= end) return false;
-    held_acks_.hold({end, until, std::move(replicated)}, after.end_holds_at);
+    held_acks_.hold({end, until, std::move(replicated), false}, after.end_holds_at);
   }
   perform(std::move(after));
   return true;

@@ -52,6 +52,14 @@ std::optional<Offset> committed_records_cut(const Follower::Effects& effects, co
                                                                             : std::nullopt;
 }
 
+// The offset from which the truncation would remove uncommitted records that acks=1 has covered.
+std::optional<Offset> acknowledged_records_cut(const Follower::Effects& effects, const Log& log,
+                                               Offset acknowledged_end) {
+  const std::optional<Offset> cut =
+      effects.truncate_fully_and_start_at ? log.high_watermark() : effects.truncate_to;
+  return cut && *cut < acknowledged_end ? cut : std::nullopt;
+}
+
 // Compaction has removed records in favor of later ones. If those are truncated, as after an
 // unclean election, only the leader still has the latest values.
 Follower::Effects whole_if_compacted(const Follower::Effects& effects, const Log& log) {
@@ -407,6 +415,7 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
   Log& log = *log_->log;
   following_->on_leaders_high_watermark(leader_high_watermark);
   matched_epoch_ = following_->leader_epoch();
+  parked_.forget_acks_from(Offset(0));  // The leader has all records of this log.
   has_caught_up_ = log.log_end() >= leader_high_watermark;
   const Offset high_watermark = Follower::high_watermark(leader_high_watermark, log.log_end());
   if (high_watermark > log.high_watermark()) {
@@ -433,6 +442,23 @@ void PartitionFollower::apply_held_log_start() {
   (void)follow_log_start();
 }
 
+void PartitionFollower::keep_acknowledged_tail() {
+  Offset from;
+  {
+    StateLock lock(*log_->mutex);
+    const Log& log = *log_->log;
+    from = log.high_watermark();
+    // The tail from before an outage is also kept after a restart or a removal.
+    if (from >= parked_.acknowledged_end() || follows_outage(outage_epoch_, log)) return;
+  }
+  if (!refuse_if_hanging()) return;
+  const auto path = directories_.logs().set_aside(name_, StrayReason::acknowledged_tail, from);
+  if (!path)
+    return log_warn("Cannot keep the acks=1 records of {}: {}", name_, path.error().message);
+  StateLock lock(*log_->mutex);
+  parked_.forget_acks_from(from);
+}
+
 template <class Truncation>
 Status PartitionFollower::keep_committed(Truncation decide) {
   if (Status status = refuse_if_hanging(); !status) return status;
@@ -450,6 +476,9 @@ Status PartitionFollower::keep_committed(Truncation decide) {
     } else if (!from && keeps_everything()) {
       from = effects.truncate_fully_and_start_at ? local_log_start(log) : effects.truncate_to;
       reason = StrayReason::tail_after_restore;
+    } else if (!from) {
+      from = acknowledged_records_cut(effects, log, parked_.acknowledged_end());
+      reason = StrayReason::acknowledged_tail;
     }
     if (!guard_on("H1 b") || !from || std::max(*from, local_log_start(log)) >= log.log_end())
       return {};
@@ -496,6 +525,7 @@ Status PartitionFollower::truncate_without_copy(LeaderEpoch sent_under, Truncati
       status = log.truncation().truncate_to(*effects.truncate_to, now);
     }
     if (!status) return status;
+    parked_.forget_acks_from(log.log_end());
   }
   return directories_.upkeep().finish_truncation(log_);
 }

@@ -97,6 +97,9 @@ class PartitionFollower {
   // Pool, periodically. Follows a log start offset that arrived during the deletion hold, because a
   // fetch session does not repeat it for an idle partition.
   void apply_held_log_start() EXCLUDES(*log_->mutex);
+  // Pool, after StopReplica. A replaced leader that has not yet compared its log with its
+  // successor's sets its uncommitted acks=1 records aside, because a restart would forget the acks.
+  void keep_acknowledged_tail() EXCLUDES(*log_->mutex);
 
   // --- Pool threads only: these methods truncate and wait for the fsync.
   // Truncates the log before the first batch, then appends. If the truncation leaves a gap, nothing
@@ -138,8 +141,8 @@ class PartitionFollower {
   Result<Offset> batch_base(Offset offset) const EXCLUDES(*log_->mutex);
   Result<Follower::AroundTheEnd> look_around_the_end(Offset leaders_base) const
       EXCLUDES(*log_->mutex);
-  // Copies the records that the truncation would remove, if they are committed, the partition
-  // has been offline, or the deletion hold is active.
+  // Copies the records that the truncation would remove, if they are committed or acknowledged, the
+  // partition has been offline, or the deletion hold is active.
   template <class Truncation>
   Status keep_committed(Truncation decide) EXCLUDES(*log_->mutex);
   template <class Truncation>

@@ -489,7 +489,9 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     // A replica that is removed without its topic: others have the partition, and clients find them. A topic whose znode somebody removed goes as
     // well, but its log stays: the znode may have been removed by mistake.
     const bool topic_goes = leader_epoch == kEpochDuringDelete || (remove_log && unconditional);
+    const bool is_replaced = !topic_goes && (remove_log || !partition->state().is_leader);
     partition->control().stop(topic_goes ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    if (is_replaced) partition->follower().keep_acknowledged_tail();
     if (remove_log || topic_goes) erase(name);
   }
   if (!remove_log) return ErrorCode::NONE;

@@ -49,6 +49,9 @@ class ReplicaTable {
   ControlNews& control_news() { return surroundings_.control_news; }
   MirroredTopics& mirrors() { return surroundings_.mirrors; }
   AckHold& ack_hold() { return surroundings_.ack_hold; }
+  // An isolated minority does not name leaders or coordinators for a while, because its clients would not ask another broker as long as it responds.
+  void set_withholds_metadata(bool withholds) { withholds_metadata_ = withholds; }
+  bool withholds_metadata() const { return withholds_metadata_; }
   // Kafka's numbers about all of them.
   void collect(MetricSink& sink) const;
 
@@ -178,7 +181,7 @@ class ReplicaTable {
   // Control requests own these two maps. They have at most one entry for each log.
   std::map<TopicPartition, RoleChange> postponed_roles_;
   std::map<TopicPartition, Removal> postponed_removals_;
-  std::atomic<bool> has_postponed_roles_{false};
+  std::atomic<bool> has_postponed_roles_{false}, withholds_metadata_{false};
   mutable Mutex live_mutex_;
   LiveBrokers live_ GUARDED_BY(live_mutex_);  // null until told: then all count as live
 };

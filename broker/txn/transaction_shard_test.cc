@@ -72,6 +72,13 @@ TEST_F(TransactionShardTest, TheClientRetriesIfThePreviousTransactionTakesLong) 
   EXPECT_EQ(responses_, Errors{ErrorCode::CONCURRENT_TRANSACTIONS});
 }
 
+TEST_F(TransactionShardTest, ACoordinatorThatMayBeReplacedSendsTheWaitingClientOn) {
+  add(sender_);
+  log_->leads = false;
+  loop_.advance(Duration::millis(100));
+  EXPECT_EQ(responses_, Errors{ErrorCode::NOT_COORDINATOR});
+}
+
 TEST_F(TransactionShardTest, A10AHeldRequestIsRejectedAfterItsRetry) {
   add(sender_);
   add(connect());

@@ -13,7 +13,7 @@ struct StrayReasonText {
 };
 
 // Indexed by StrayReason. The names are stored, so they must not change.
-constexpr std::array<StrayReasonText, 9> kStrayReasons{{
+constexpr std::array<StrayReasonText, 10> kStrayReasons{{
     {"unknown", "the reason was not recorded"},
     {"committed-truncated", "the leader lacked these committed records"},
     {"tail-after-outage", "the leader that was elected after an outage lacked these records"},
@@ -26,6 +26,7 @@ constexpr std::array<StrayReasonText, 9> kStrayReasons{{
     {"tail-after-restore",
      "the leader lacked these records while ZooKeeper may have been restored"},
     {"mirror-diverged", "the source of the mirror lacked these records"},
+    {"acknowledged-tail", "the leader was replaced before its acks=1 records were replicated"},
 }};
 
 }  // namespace

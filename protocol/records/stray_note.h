@@ -23,6 +23,7 @@ enum class StrayReason {
   removed_after_restore,  // The replica was removed while a restore of ZooKeeper was unconfirmed.
   tail_after_restore,     // A follower discarded these records during an unconfirmed restore.
   mirror_diverged,        // An operator truncated a mirror that differed from its source.
+  acknowledged_tail,      // A replaced leader had acknowledged these records with acks=1.
 };
 
 struct StrayNote {
