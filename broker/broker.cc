@@ -11,6 +11,7 @@
 #include "broker/admin/admin_endpoint.h"
 #include "broker/admin/health_port.h"
 #include "broker/admin/metrics_page.h"
+#include "broker/admin/serving_probe.h"
 #include "broker/config/config_key.h"
 #include "broker/config/control_plane.h"
 #include "broker/net/connection_limit_updater.h"
@@ -28,6 +29,7 @@
 #include "broker/net/listening_sockets.h"
 #include "broker/net/server.h"
 #include "broker/node/node.h"
+#include "broker/replica/replica_table.h"
 #include "broker/runtime/remote_threads.h"
 #include "broker/runtime/source_streams.h"
 #include "broker/security/current_security.h"
@@ -144,6 +146,7 @@ struct Broker::Parts final : public CallSource {
   void look_at_certificates();
   void renew_tokens(Duration delay);
   void sample_history();
+  bool is_serving();
   Status start_health();
   Status start_admin();
   void make_detail_pages();
@@ -185,6 +188,7 @@ struct Broker::Parts final : public CallSource {
   uint16_t admin_port = 0;
   bool admin_uses_tls = false;
   std::atomic<bool> ready{false};
+  ServingProbe serving_probe;
   std::unique_ptr<AdminEndpoint> health;
 };
 
@@ -358,11 +362,23 @@ Status Broker::Parts::try_security(const ConfigSnapshot& wanted) {
   return usable;
 }
 
+// The health pages need no password, so only the log names the partition.
+bool Broker::Parts::is_serving() {
+  if (!ready.load()) return false;
+  const BrokerId self = node.config().broker_id;
+  const auto obstacle = serving_probe.obstacle(*node.view().get(), self, node.broker_epoch() >= 0, [&](const TopicPartition& name) {
+    const PartitionPtr partition = node.context().services().get<ReplicaTable>().find(name.topic, name.partition);
+    return partition && partition->standing(self).is_adding;
+  }, coordination.now());
+  if (obstacle) log_warn_every(Duration::seconds(60), "/health/serving does not pass yet: {}", *obstacle);
+  return !obstacle;
+}
+
 // This is the first step of the start, so that a liveness probe does not kill the broker during a long log recovery.
 Status Broker::Parts::start_health() {
   if (config.quokka_health_port < 0) return {};
   health = make_health_port(config.quokka_health_host, static_cast<uint16_t>(config.quokka_health_port),
-                            [this] { return ready.load() && node.broker_epoch() >= 0; });
+                            [this] { return ready.load() && node.broker_epoch() >= 0; }, [this] { return is_serving(); });
   const Result<uint16_t> port = health->start();
   if (!port) return port.error();
   log_info("Serving /health/live and /health/ready on {}", host_and_port(config.quokka_health_host, *port));
@@ -395,6 +411,9 @@ Status Broker::Parts::start_admin() {
     const bool registered = node.broker_epoch() >= 0;
     if (ready.load() && registered) return AdminAnswer{200, "text/plain; charset=utf-8", "ready\n"};
     return AdminAnswer{503, "text/plain; charset=utf-8", registered ? "starting\n" : "not registered in ZooKeeper\n"};
+  };
+  pages["/health/serving"] = [this](const std::string&) {
+    return is_serving() ? AdminAnswer{200, "text/plain; charset=utf-8", "serving\n"} : AdminAnswer{503, "text/plain; charset=utf-8", "not ready\n"};
   };
   const auto ask_figures = [this](WallTime after, auto done) { node.insight()->figures(after, std::move(done)); };
   dashboard = std::make_unique<Dashboard>(Dashboard::Ports{node.config().broker_id, node.cluster_id(), node.view(), node.replicas(), ask_figures,

@@ -96,9 +96,9 @@ TEST(AdminEndpoint, GuardsPrivatePagesAndShowsThemTheClient) {
   EXPECT_EQ(get("Quokka-Records-Password: p\r\n").substr(9, 3), "401");
 }
 
-TEST(HealthPort, ServesTwoPagesUnderAnyHostAndNamesNothing) {
+TEST(HealthPort, ServesItsPagesUnderAnyHostAndNamesNothing) {
   std::atomic<bool> is_ready{false};
-  const auto health = make_health_port("127.0.0.1", 0, [&] { return is_ready.load(); });
+  const auto health = make_health_port("127.0.0.1", 0, [&] { return is_ready.load(); }, [&] { return !is_ready; });
   const uint16_t port = health->start().value();
   const auto get = [&](const std::string& path) {
     const std::string response = ask(port, "GET " + path + " HTTP/1.1\r\nHost: pod.example\r\n\r\n");
@@ -106,13 +106,15 @@ TEST(HealthPort, ServesTwoPagesUnderAnyHostAndNamesNothing) {
   };
   EXPECT_EQ(get("/health/live"), "200 live\n");
   EXPECT_EQ(get("/health/ready"), "503 not ready\n");
+  EXPECT_EQ(get("/health/serving"), "200 serving\n");
   is_ready = true;
+  EXPECT_EQ(get("/health/serving"), "503 not ready\n");
   EXPECT_EQ(get("/health/ready?verbose"), "200 ready\n");
   for (const char* path : {"/", "/pages", "/metrics", "/explain", "/api/records", "/health",
                            "/health/", "/health/live/"})
     EXPECT_EQ(get(path), "404 not found\n") << path;
 
-  const Result<uint16_t> second = make_health_port("127.0.0.1", port, [] { return true; })->start();
+  const Result<uint16_t> second = make_health_port("127.0.0.1", port, {}, {})->start();
   ASSERT_FALSE(second.ok());
   EXPECT_NE(second.error().message.find("quokka.health.port"), std::string::npos) << second.error().message;
 }

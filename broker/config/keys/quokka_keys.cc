@@ -78,7 +78,7 @@ constexpr ConfigKey kQuokkaRows[] = {
     {"quokka.health.host", text, "0.0.0.0", read_only, not_empty, at_start(FIELD(BrokerConfig, quokka_health_host)),
      "Bind address of the health port."},
     {"quokka.health.port", int32, "-1", read_only, in_range(-1, 65535), at_start(FIELD(BrokerConfig, quokka_health_port)),
-     "Number of a second HTTP port that serves only /health/live and /health/ready, for the probes "
+     "Number of a second HTTP port that serves only /health/live, /health/ready and /health/serving, for the probes "
      "of a container platform. -1 disables it."},
     {"quokka.internal.replication.factor.adaptive", boolean, "false", read_only, any_value,
      at_start(FIELD(BrokerConfig, quokka_internal_replication_factor_adaptive)),
