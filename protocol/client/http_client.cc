@@ -1,11 +1,15 @@
 #include "protocol/client/http_client.h"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <array>
 #include <cctype>
 #include <chrono>
+#include <cstdio>
 #include <utility>
 
+#include "protocol/base/owned.h"
 #include "protocol/base/untrusted_text.h"
 #include "protocol/client/http_proxy.h"
 #include "protocol/client/libcurl.h"
@@ -98,6 +102,16 @@ class HttpTransfer {
     set(option, &blob);
   }
 
+  // libcurl 7.76 reads CAs only from a file.
+  void set_truststore(const std::string& pem) {
+    truststore_.reset(::fdopen(::memfd_create("truststore", MFD_CLOEXEC), "w"));
+    if (truststore_ && std::fputs(pem.c_str(), truststore_.get()) >= 0 &&
+        std::fflush(truststore_.get()) == 0)
+      set(CURLOPT_CAINFO, ("/proc/self/fd/" + std::to_string(::fileno(truststore_.get()))).c_str());
+    else
+      setup_ = CURLE_SSL_CACERT_BADFILE;
+  }
+
   // libcurl treats 0 as no timeout, and rejects very long timeouts.
   void set_timeout(CURLoption option, Duration timeout) {
     set(option, std::clamp<long>(timeout.to_millis(), 1, INT32_MAX));
@@ -106,7 +120,7 @@ class HttpTransfer {
   void set_connection(const HttpRequest& request) {
     set(CURLOPT_ERRORBUFFER, reason_.data());
     set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(kCurlProtocolsOption, long{CURLPROTO_HTTP | CURLPROTO_HTTPS});
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     // Setting both, also to "", keeps libcurl from reading the environment.
     set(CURLOPT_PROXY, http_proxy_for(*jvm_properties(), origin_.scheme, origin_.host).c_str());
@@ -149,7 +163,7 @@ class HttpTransfer {
     if (tls.truststore_pem.empty())
       set(CURLOPT_SSL_OPTIONS, long{CURLSSLOPT_NO_PARTIALCHAIN});
     else
-      set_pem(CURLOPT_CAINFO_BLOB, tls.truststore_pem);
+      set_truststore(tls.truststore_pem);
     if (tls.chain_pem.empty()) return;
     set_pem(CURLOPT_SSLCERT_BLOB, tls.chain_pem);
     set_pem(CURLOPT_SSLKEY_BLOB, tls.key_pem);
@@ -190,6 +204,7 @@ class HttpTransfer {
   CURLcode setup_ = CURLE_OK;
   std::array<char, CURL_ERROR_SIZE> reason_{};
   std::string body_;
+  Owned<FILE, std::fclose> truststore_;
   std::unique_ptr<curl_slist, decltype(Libcurl::slist_free_all)> headers_;
   const std::unique_ptr<CURL, decltype(Libcurl::easy_cleanup)> handle_;  // Refers to the above.
 };

@@ -9,11 +9,11 @@ namespace quokka {
 namespace {
 
 constexpr const char* kLibcurlFile = "libcurl.so.4";
-constexpr unsigned kLibcurlVersionMin = 0x075500;  // 7.85 added CURLOPT_PROTOCOLS_STR.
+constexpr unsigned kLibcurlVersionMin = 0x074c00;  // RHEL 9 has 7.76.
 
 Error unusable_libcurl(const std::string& reason) {
   return invalid_config(
-      "HTTP requests need libcurl 7.85 or newer with OpenSSL 3 (Debian's package libcurl4): " +
+      "HTTP requests need libcurl 7.76 or newer with OpenSSL 3 (Debian's package libcurl4): " +
       reason);
 }
 

@@ -8,6 +8,9 @@
 
 namespace quokka {
 
+// CURLOPT_PROTOCOLS is deprecated, but libcurl before 7.85 lacks its replacement.
+inline constexpr auto kCurlProtocolsOption = static_cast<CURLoption>(CURLOPTTYPE_LONG + 181);
+
 // The functions of libcurl that Quokka calls. Immutable, and valid until the process ends.
 struct Libcurl {
   void* library;  // The handle from dlopen.

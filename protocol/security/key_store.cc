@@ -29,7 +29,14 @@ class Providers {
   Providers& operator=(const Providers&) = delete;
 
  private:
-  OSSL_PROVIDER* const legacy_ = OSSL_PROVIDER_load(nullptr, "legacy");
+  // The OpenSSL in the archive does not know Red Hat's path.
+  static OSSL_PROVIDER* load_legacy() {
+    OSSL_PROVIDER* const found = OSSL_PROVIDER_load(nullptr, "legacy");
+    return found != nullptr ? found
+                            : OSSL_PROVIDER_load(nullptr, "/usr/lib64/ossl-modules/legacy.so");
+  }
+
+  OSSL_PROVIDER* const legacy_ = load_legacy();
   OSSL_PROVIDER* const default_ = OSSL_PROVIDER_load(nullptr, "default");
 };
 

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -307,6 +308,14 @@ class TlsContextMaker {
     } else {
       SSL_CTX_set_default_verify_paths(native());
     }
+    // The OpenSSL in the archive knows only the paths of the distribution that built it.
+    const bool is_overridden =
+        !is_server_ && std::getenv(X509_get_default_cert_file_env()) != nullptr;
+    if (!is_overridden && ::access(X509_get_default_cert_dir(), F_OK) != 0)
+      for (const char* bundle :
+           {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+            "/etc/ssl/ca-bundle.pem", "/etc/ssl/certs/ca-certificates.crt"})
+        if (SSL_CTX_load_verify_file(native(), bundle) == 1) break;
     ERR_clear_error();
   }
 

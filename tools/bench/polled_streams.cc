@@ -3,6 +3,7 @@
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -219,8 +220,9 @@ void PolledStreams::wait(MonoTime end) {
   const int64_t left = deferred_.empty() ? std::max<int64_t>(end.us - polling_now().us, 0) : 0;
   const timespec patience{left / 1000000, left % 1000000 * 1000};
   std::array<epoll_event, 256> events;
-  const int count =
-      ::epoll_pwait2(epoll_, events.data(), static_cast<int>(events.size()), &patience, nullptr);
+  // glibc 2.34 has no function for this system call.
+  const long count =
+      ::syscall(SYS_epoll_pwait2, epoll_, events.data(), events.size(), &patience, nullptr, 0L);
   QUOKKA_CHECK(count >= 0 || errno == EINTR, std::string("epoll: ") + std::strerror(errno));
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<size_t>(i)];

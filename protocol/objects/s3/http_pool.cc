@@ -92,7 +92,7 @@ class PooledTransfer {
   void set_connection(const std::string& ca_file, Duration connect_timeout) {
     set(CURLOPT_ERRORBUFFER, reason_.data());
     set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(kCurlProtocolsOption, long{CURLPROTO_HTTP | CURLPROTO_HTTPS});
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(CURLOPT_RESOLVER_START_FUNCTION, &PooledTransfer::on_lookup);
     set(CURLOPT_RESOLVER_START_DATA, this);
