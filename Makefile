@@ -12,7 +12,7 @@
 ##   all                   quokka-broker and quokka-tools; this is the default
 ##   shipped               the same with VARIANT=shipped
 ##   install               installs the programs, scripts and manual below PREFIX
-##   deb tar               the Debian package, and the archive
+##   deb tar               the Debian package, and the archive; `make tar CROSS=arm64` cross-compiles
 ##   clean                 removes build/
 ##
 ## Test:
@@ -27,6 +27,8 @@
 ##   broken-guards         checks that the tests fail without each guard, or those in GUARDS
 ##   install-test          `make install` and both packages
 ##   short-install-test    only `make install`, with any VARIANT
+##   bare-install-test     the archive and both images on a bare Debian and glibc 2.34; needs root
+##   arm64-test            the unit tests and the archive for arm64, under qemu-user
 ##   mixed-test            clusters with Apache Kafka; needs Maven
 ##   short-mixed-test      a few of those, with any VARIANT
 ##   queue-test            the clients and tools of Kafka 4
@@ -49,7 +51,7 @@
 VARIANT ?= release
 WERROR ?= 0
 # `make install` takes the broker as it was built, so that sudo does not start a training.
-PGO ?= $(if $(and $(filter install,$(MAKECMDGOALS)),$(filter PGO=0,$(file < build/shipped/link-flags))),0,1)
+PGO ?= $(if $(CROSS)$(and $(filter install,$(MAKECMDGOALS)),$(filter PGO=0,$(file < build/shipped/link-flags))),0,1)
 ifeq ($(filter 0 1,$(PGO)),)
   $(error PGO is 0 or 1; not '$(PGO)')
 endif
@@ -63,7 +65,7 @@ CCACHE ?= $(shell command -v ccache)
 FUZZ_SECONDS ?= 60
 FUZZ_SEED ?= 1
 
-OUT := build/$(VARIANT)
+OUT := build/$(VARIANT)$(CROSS:%=-%)
 VERSION ?= $(shell sed -n 's/.* kVersion = "\(.*\)";/\1/p' protocol/base/version.h)
 COMMIT ?= $(shell git rev-parse --short=7 HEAD 2> /dev/null || echo unknown)
 
@@ -114,6 +116,9 @@ else ifneq ($(filter release shipped guards,$(VARIANT)),)
     # These warnings depend on what g++ inlines, so a change elsewhere can cause a false one.
     FLAGS += $(addprefix -Wno-error=,free-nonheap-object use-after-free dangling-pointer nonnull \
       format-truncation stringop-truncation)
+    # spdlog is compiled in, because its shared library needs a newer libstdc++ than RHEL 9 has.
+    DEFINES := $(filter-out -DSPDLOG_COMPILED_LIB,$(DEFINES))
+    LIBS := $(filter-out -lspdlog,$(LIBS))
     # _FORTIFY_SOURCE needs optimization.
     TEST_CXXFLAGS += -U_FORTIFY_SOURCE
   endif
@@ -149,6 +154,9 @@ endif
 ifeq ($(VARIANT),debug)
   TEST_LIBRARY := $(OUT)/libquokka-test.so
   FLAGS += -fPIC
+endif
+ifdef CROSS
+include scripts/package/cross.mk
 endif
 COMPILER = $(CXX) $(DEFINES) $(CPPFLAGS) $(LANGUAGE_FLAGS) $(WARNINGS) $(FLAGS) $(CXXFLAGS)
 
@@ -212,7 +220,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: help upgrade-test runbook-test s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test transaction-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: help arm64-test bare-install-test upgrade-test runbook-test s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test transaction-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 # The built-in rules would be tried on every header.
 .SUFFIXES:
 .DELETE_ON_ERROR:
@@ -334,10 +342,11 @@ $(filter $(OUT)/broker/dashboard/%,$(call library_of,broker)): $(wildcard broker
 # The file is written only when the commit has changed, which avoids needless linking.
 $(OUT)/commit.cc: always
 	@mkdir -p $(@D)
-	@echo 'namespace quokka { extern const char* const kCommit = "$(COMMIT)"; }' > $@.$$$$; \
+	@echo 'namespace quokka { extern const char* const kCommit = "$(COMMIT)";' \
+	  'extern const bool kIsProductionBuild = $(if $(filter shipped,$(VARIANT)),true,false); }' > $@.$$$$; \
 	  if cmp -s $@.$$$$ $@; then rm $@.$$$$; else mv $@.$$$$ $@; fi
 $(OUT)/commit.o: $(OUT)/commit.cc $(OUT)/link-flags
-	@$(CXX) -c $< -o $@
+	@$(CXX) $(CROSS_FLAGS) -c $< -o $@
 $(OUT)/libprotocol.a: $(OUT)/commit.o $(INLINE_CODE)
 
 # The archives are thin: they refer to the objects instead of copying them.
@@ -369,6 +378,7 @@ $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o \
 # The programs of `make tar` load the libraries in the archive. OpenSSL is linked statically and not
 # exported, so that the machine's Kerberos library and libcurl can load their own version.
 PORTABLE_PROGRAMS := $(PROGRAMS:$(OUT)/%=$(OUT)/portable/%)
+$(PORTABLE_PROGRAMS): $(OUT)/scripts/package/older_libstdcxx.o
 $(PORTABLE_PROGRAMS): private LINK_FLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
 # mold runs out of memory on this link.
 $(PORTABLE_PROGRAMS): private QUICK_LINKER :=
@@ -469,6 +479,10 @@ runbook-test: $(OUT)/integration-tests/tiering/integration-tests all
 	@QUOKKA_RUNBOOK_PAUSE_SECONDS=60 $< --gtest_filter='ZookeeperRunbookTest.*'
 short-install-test: all
 	@integration-tests/promises/install-test.sh $(VARIANT)
+arm64-test:
+	+@$(MAKE) --no-print-directory CROSS=arm64 VARIANT=debug unit-test
+	+@$(MAKE) --no-print-directory CROSS=arm64 VARIANT=shipped tar
+	@integration-tests/bare-systems/arm64-first-record.sh build/quokka-*-aarch64.tar.gz
 # The tiering tests on real S3 servers, which the script installs below build/.
 STORES ?= minio ceph
 real-stores-test: $(OUT)/integration-tests/tiering/integration-tests all
@@ -565,10 +579,10 @@ install: all
 	@# The tools generate their man pages and completions. bash looks for a completion file with
 	@# the name of the command.
 	install -d "$(MAN)" "$(COMPLETIONS)" "$(DESTDIR)$(PREFIX)/share/zsh/site-functions"
-	$(OUT)/quokka-tools --completion bash > "$(COMPLETIONS)/quokka-tools"
-	$(OUT)/quokka-tools --completion zsh > "$(DESTDIR)$(PREFIX)/share/zsh/site-functions/_quokka"
-	for tool in $$($(OUT)/quokka-tools --names); do \
-	  $(OUT)/quokka-tools --man $$tool > "$(MAN)/$$tool.1" && ln -sf quokka-tools "$(COMPLETIONS)/$$tool.sh" || exit 1; done
+	$(QUOKKA_EMULATOR) $(OUT)/quokka-tools --completion bash > "$(COMPLETIONS)/quokka-tools"
+	$(QUOKKA_EMULATOR) $(OUT)/quokka-tools --completion zsh > "$(DESTDIR)$(PREFIX)/share/zsh/site-functions/_quokka"
+	for tool in $$($(QUOKKA_EMULATOR) $(OUT)/quokka-tools --names); do \
+	  $(QUOKKA_EMULATOR) $(OUT)/quokka-tools --man $$tool > "$(MAN)/$$tool.1" && ln -sf quokka-tools "$(COMPLETIONS)/$$tool.sh" || exit 1; done
 ifneq ($(PREFIX),/usr)
 	[ -e "$(DESTDIR)$(PREFIX)/config" ] || ln -sfn share/quokka/config "$(DESTDIR)$(PREFIX)/config"
 	@# The scripts log to share/quokka/logs. If an earlier release created that directory, it stays.
@@ -576,12 +590,16 @@ ifneq ($(PREFIX),/usr)
 	[ -e "$(DESTDIR)$(PREFIX)/logs" ] || ln -sfn share/quokka/logs "$(DESTDIR)$(PREFIX)/logs"
 	@# Confluent's names have no .sh. In /usr/bin they would conflict with the files of its packages.
 	for name in $(basename $(notdir $(KAFKA_SCRIPTS))); do ln -sf "$$name.sh" "$(BIN)/$$name" || exit 1; done
-	for tool in $$($(OUT)/quokka-tools --names); do ln -sf quokka-tools "$(COMPLETIONS)/$$tool" || exit 1; done
+	for tool in $$($(QUOKKA_EMULATOR) $(OUT)/quokka-tools --names); do ln -sf quokka-tools "$(COMPLETIONS)/$$tool" || exit 1; done
+endif
+ifneq ($(VARIANT),shipped)
+	@echo "This is a development build (VARIANT=$(VARIANT)), which is not for production." \
+	  "For production, run: make -j2 shipped && make install VARIANT=shipped" >&2
 endif
 
 # These targets use the shipped build whatever VARIANT is. One sub-make builds all that are asked
 # for, because two would write the same objects at once.
-SHIPPED_TARGETS := deb tar install-test bench bench-programs
+SHIPPED_TARGETS := deb tar install-test bare-install-test bench bench-programs
 ifneq ($(VARIANT),shipped)
 $(SHIPPED_TARGETS): shipped
 	@:
@@ -589,14 +607,15 @@ shipped:
 	+@$(MAKE) --no-print-directory VARIANT=shipped all $(filter $(SHIPPED_TARGETS),$(MAKECMDGOALS))
 else
 shipped: all
-# The Debian package runs on the release that built it. The archive runs on any Linux whose C
-# library is at least as new.
+# The Debian package runs on the release that built it. The archive runs on glibc 2.34.
 deb: all
 	+@scripts/package/make-deb.sh "$(VERSION)"
 tar: all $(PORTABLE_PROGRAMS)
 	+@scripts/package/make-tar.sh "$(VERSION)" $(PORTABLE_PROGRAMS)
 install-test: all $(PORTABLE_PROGRAMS)
 	@integration-tests/promises/install-test.sh
+bare-install-test: tar
+	@integration-tests/bare-systems/run.sh build/quokka-*-$$(uname -m).tar.gz
 # BENCH_OPTIONS are passed to scripts/bench.py, for example "--workloads librdkafka-wide".
 BENCH_OPTIONS ?=
 bench-programs: all $(APPLICATION)

@@ -14,6 +14,9 @@
 #   --with-asan   is another name for --all.
 #   --long        runs instead what CI has no time for. All parts together take hours:
 #                   packages     the shipped build with g++ and a profile, and its packages
+#                   bare-systems the archive and both images on a bare Debian and on glibc 2.34;
+#                                needs root, and micromamba or conda
+#                   arm64        cross-compiles; the unit tests and the archive under qemu-user
 #                   simulation   more seeds with the shipped build, compared with clang's runs
 #                   quick-start  the default build from nothing, without ccache, for its duration
 #                   batch        compiles each source alone (BATCH=1) in build/unbatched
@@ -41,7 +44,7 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' scripts/check.sh; }
 is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
 all_extras=(linters sanitizers clusters)
 all_long_parts=(packages simulation quick-start batch clang-tidy tsan guards queues mixed stores
-  upgrade runbook faults)
+  upgrade runbook faults bare-systems arm64)
 install=1 all=0 has_extras=0 long=0 continues=0 extras=() long_parts=()
 for argument in "$@"; do
   case $argument in
@@ -78,6 +81,8 @@ if ((install)); then
       clusters) provide kafka_needs; install_seaweedfs ;;
       queues | mixed) provide kafka_needs client_needs ;;
       packages) provide packaging_needs ;;
+      bare-systems) provide packaging_needs bare_system_needs fault_needs ;;
+      arm64) provide packaging_needs; scripts/package/arm64-root.sh ;;
       faults) provide fault_needs ;;
     esac
   done
@@ -164,6 +169,8 @@ run_long_part() {
   local step_timeout=8h
   case $1 in
     packages) step packages install-test ;;
+    bare-systems) step "bare systems" bare-install-test ;;
+    arm64) step arm64 arm64-test ;;
     simulation)
       step simulation VARIANT=shipped simulation SEEDS=1-250
       step "simulation of links" VARIANT=shipped simulation LINKS=1 SEEDS=1-40

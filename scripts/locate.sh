@@ -56,13 +56,18 @@ java_program() {
   if [ -n "${JAVA_HOME:-}" ] && [ -x "$JAVA_HOME/bin/java" ]; then
     echo "$JAVA_HOME/bin/java"
   else
-    command -v java || fail "ZooKeeper runs on Java, and there is none: apt-get install default-jre-headless"
+    command -v java || fail "ZooKeeper runs on Java, and there is none: apt-get install default-jre-headless, or dnf install java-headless"
   fi
 }
 
 # Prints the class path of ZooKeeper: its jar names those it needs, but not the one that writes the log.
 zookeeper_class_path() {
   local jar=${ZOOKEEPER_JAR:-/usr/share/java/zookeeper.jar} path more
+  # The archive has its own ZooKeeper.
+  if [ -z "${ZOOKEEPER_JAR:-}" ] && [ -e "$(printf '%s\n' "$base"/zookeeper/zookeeper-*.jar | sed -n 1p)" ]; then
+    echo "$base/zookeeper/*"
+    return
+  fi
   [ -r "$jar" ] || fail "there is no $jar: apt-get install zookeeper, or set ZOOKEEPER_JAR"
   path=$jar
   # The manifest of Debian's jar names the other jars that it needs, except these: a logger, and two of Netty for TLS.

@@ -140,7 +140,19 @@ ShellCheck|has_program shellcheck|shellcheck"
 }
 
 kafka_needs() { echo "Maven, for Apache Kafka's jars|has_program mvn|maven"; }
-packaging_needs() { echo "dpkg-shlibdeps|has_program dpkg-shlibdeps|dpkg-dev"; }
+
+packaging_needs() {
+  echo "dpkg-shlibdeps|has_program dpkg-shlibdeps|dpkg-dev
+Maven, for Apache ZooKeeper's jars|has_program mvn|maven
+unzip|has_program unzip|unzip"
+}
+
+bare_system_needs() { echo "debootstrap|has_program debootstrap /usr/sbin/debootstrap|debootstrap"; }
+
+arm64_needs() {
+  echo "g++ for arm64|has_program aarch64-linux-gnu-g++|g++-aarch64-linux-gnu
+qemu-user|has_program qemu-aarch64|qemu-user"
+}
 
 fault_needs() {
   echo "ip and tc|has_program tc /usr/sbin/tc|iproute2
@@ -270,7 +282,7 @@ unpack_prometheus() {
 }
 
 # Installs one version of a program that Debian does not have into a folder of build/.
-install_from_conda_forge() {  # folder, package, version
+install_from_conda_forge() {  # folder, package, version, further packages...
   local target=$PWD/build/$1 installer output
   if compgen -G "$target/conda-meta/$2-$3-*.json" > /dev/null; then return; fi
   if ! installer=$(command -v micromamba || command -v mamba || command -v conda); then
@@ -279,7 +291,7 @@ install_from_conda_forge() {  # folder, package, version
   fi
   rm -rf "$target"
   if ! output=$(timeout 10m "$installer" create -q -y -p "$target" --override-channels \
-    -c conda-forge "$2==$3" 2>&1); then
+    -c conda-forge "$2==$3" "${@:4}" 2>&1); then
     rm -rf "$target"
     echo "$PROGRAM: $2 cannot be installed: $(tail -n 3 <<< "$output")" >&2
     return 1

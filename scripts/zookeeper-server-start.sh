@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # USAGE: zookeeper-server-start.sh [-daemon] zookeeper.properties
 #
-# Starts a ZooKeeper server from Debian's zookeeper package, or from ZOOKEEPER_JAR. It logs to the
-# console. With -daemon it runs in the background and logs to zookeeper.out in LOG_DIR (default:
-# logs/ beside bin/).
+# Starts the ZooKeeper server of ZOOKEEPER_JAR, of the archive, or of Debian's zookeeper package. It
+# logs to the console. With -daemon it runs in the background and logs to zookeeper.out in LOG_DIR
+# (default: logs/ beside bin/).
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/locate.sh"

@@ -20,6 +20,7 @@
 #include "coord/causes/problem_messages.h"
 #include "coord/link/cluster_links.h"
 #include "coord/view/cluster_view.h"
+#include "protocol/base/version.h"
 #include "protocol/messages/describe_cluster.h"
 
 namespace quokka {
@@ -83,6 +84,7 @@ void answer(CallPtr call, const DescribeClusterRequest& request, const Parts& pa
   if (problems != nullptr) {
     told = answer_of(*problems);
     response.problems = told;
+    response.is_development_build = !kIsProductionBuild;
     response.wall_ms = call->loop().wall_now().ms;
   }
   reply(std::move(call), response);

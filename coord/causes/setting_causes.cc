@@ -188,6 +188,17 @@ Problem risk_of_open_http_port(const std::vector<BrokerId>& brokers) {
           "quokka.admin.port=-1, and restart the broker."};
 }
 
+Problem risk_of_development_build(const std::vector<BrokerId>& brokers) {
+  return {"development-build",
+          Severity::notice,
+          brokers_text(brokers),
+          std::nullopt,
+          "This is a development build, which is not for production. Most of its code is neither "
+          "optimized nor hardened.",
+          "For production, use the archive, the Debian package or the image, or run `make install "
+          "VARIANT=shipped`."};
+}
+
 bool has_exposed_records(const std::map<std::string, std::string>& settings) {
   const auto value = [&](const char* key, std::string_view fallback) {
     const auto found = settings.find(key);

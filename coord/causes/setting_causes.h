@@ -31,6 +31,7 @@ std::optional<Problem> risk_of_descriptors(BrokerId broker, int64_t open, int64_
 // password. Only the presence of the password matters, not its value.
 bool has_open_http_port(const std::map<std::string, std::string>& settings);
 Problem risk_of_open_http_port(const std::vector<BrokerId>& brokers);
+Problem risk_of_development_build(const std::vector<BrokerId>& brokers);
 // Returns true if a broker with these configs shows records without any password, and either other
 // machines can connect to its HTTP port, or it does not check Host headers.
 bool has_exposed_records(const std::map<std::string, std::string>& settings);

@@ -61,6 +61,7 @@ first_use() {  # installation directory, expected partition count of a new topic
   read_back=$("$1/share/quokka/scripts/kafka-console-consumer.sh" "${broker[@]}" \
     --topic greetings --from-beginning --max-messages 100 --timeout-ms 30000 | sort -n)
   [ "$read_back" = "$(seq 100)" ] || fail "wrote the numbers from 1 to 100 and read: $read_back"
+  check_warning "$1/bin/quokka" doctor "${broker[@]}"
   "$1/share/quokka/bin/cluster-stop.sh" --dir "$work/cluster"
 }
 
@@ -106,7 +107,16 @@ check_layout() {  # installation directory
 }
 
 install_again() { make_in_clone install DESTDIR="$work" PREFIX=/opt/quokka; }
-install_again
+check_warning() {  # command...
+  local output expected=1
+  if [ "$variant" = shipped ]; then expected=0; fi
+  output=$("$@" 2>&1) || fail "$* has failed: $output"
+  [ "$(grep -c "not for production" <<< "$output")" = $expected ] ||
+    fail "$* does not say rightly whether the $variant build is for production: $output"
+}
+check_warning install_again
+check_warning "$installed/bin/quokka-broker" --version
+check_warning "$installed/bin/quokka" --version
 echo "num.partitions=2" >> "$installed/config/server.properties"
 install_again
 first_use "$installed" 2
@@ -176,8 +186,8 @@ mv "$work/clone"/build/quokka-0.install-test-linux-*.symbols.tgz "$work/symbols.
 unpacked=$work/quokka-0.install-test
 of_machine=$(ldd "$unpacked"/bin/quokka-{broker,tools} | sed -nE 's/.* => ([^ ]+).*/\1/p' |
   grep -vF "$unpacked/" | xargs -n 1 basename | sort -u | xargs)
-[ "$of_machine" = "libc.so.6 libm.so.6" ] ||
-  fail "the archive needs other libraries of this machine than the C library: $of_machine"
+[ "$of_machine" = "libc.so.6 libgcc_s.so.1 libm.so.6 libstdc++.so.6" ] ||
+  fail "the archive needs other libraries of this machine than the C++ runtime: $of_machine"
 first_use "$unpacked" 1
 check_hardening "$unpacked"
 check_crash "$unpacked" tar -xzf "$work/symbols.tgz" -C "$work"

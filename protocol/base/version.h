@@ -12,10 +12,13 @@ inline constexpr const char* kVersion = "0.4.0";
 // The abbreviated commit, or "unknown" outside a git clone. The Makefile generates its definition,
 // so that a new commit recompiles nothing else.
 extern const char* const kCommit;
+// It is true only for VARIANT=shipped, which is fully optimized and hardened.
+extern const bool kIsProductionBuild;
 
 // "Quokka 0.4.0, commit 61bf79a"
 inline std::string version_text() {
-  return std::string("Quokka ") + kVersion + ", commit " + kCommit;
+  return std::string("Quokka ") + kVersion + ", commit " + kCommit +
+         (kIsProductionBuild ? "" : ", development build, not for production");
 }
 
 }  // namespace quokka

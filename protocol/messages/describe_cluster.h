@@ -94,6 +94,7 @@ struct DescribeClusterResponse {
   bool is_history_restored = false;  // it has fetched its samples from before its last start
   Array<BrokerHistory> histories;
   Array<BusyTopic> busiest_topics;
+  bool is_development_build = false;  // It is set together with wall_ms.
   int64_t wall_ms = -1;  // the clock of a broker that was asked to explain; -1: it does not explain
   Array<Problem> problems;
   Bytes balance_report;  // JSON
@@ -134,6 +135,7 @@ inline void fields(Codec& c, DescribeClusterResponse& m) {
   c.field(m.controller_id, "controller_id");
   c.field(m.brokers, "brokers");
   c.field(m.cluster_authorized_operations, "cluster_authorized_operations");
+  c.tag(m.is_development_build, 23, "is_development_build", always().or_dropped());
   c.tag(m.link_report, 24, "link_report", always().or_dropped());
   c.tag(m.balance_report, 25, "balance_report", always().or_dropped());
   c.tag(m.history_wall_ms, 26, "history_wall_ms", always().or_dropped());

@@ -95,7 +95,7 @@ def output_until_timeout(child: subprocess.Popen[bytes], timeout_s: float) -> tu
 
 
 def run(job: TestJob, timeout_s: float, port_ranges: queue.Queue[int]) -> JobResult:
-    command = [job.program, "--gtest_color=no"]
+    command = [*os.environ.get("QUOKKA_EMULATOR", "").split(), job.program, "--gtest_color=no"]
     if job.tests:
         command.append("--gtest_filter=" + ":".join(job.tests))
     port_range = port_ranges.get()

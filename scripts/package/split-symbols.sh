@@ -14,7 +14,7 @@ for program in "$@"; do
   fi
   symbols=$directory/.build-id/${id:0:2}/${id:2}.debug
   mkdir -p "${symbols%/*}"
-  objcopy --only-keep-debug "$program" "$symbols"
+  "${BINUTILS_PREFIX:-}objcopy" --only-keep-debug "$program" "$symbols"
   chmod 644 "$symbols"
-  strip --strip-unneeded "$program"
+  "${BINUTILS_PREFIX:-}strip" --strip-unneeded "$program"
 done

@@ -122,27 +122,34 @@ class Examination {
     return settings;
   }
 
+  enum class Software { kafka, quokka, development_build };
+
   // Apache Kafka, which has no HTTP port, skips the tagged fields of this request.
-  bool runs_quokka(BlockingConnection& broker) const {
+  Software software_of(BlockingConnection& broker) const {
     DescribeClusterRequest request;
     request.explain_alone = true;
     request.question = "client=doctor";
     const auto answer =
         broker.call<DescribeClusterResponse>(request, client_.settings().request_timeout);
-    return answer && answer->message.wall_ms >= 0;
+    if (!answer || answer->message.wall_ms < 0) return Software::kafka;
+    return answer->message.is_development_build ? Software::development_build : Software::quokka;
   }
 
   void look_at_settings() {
     BrokerSettings brokers;
-    std::vector<BrokerId> with_open_port;
+    std::vector<BrokerId> with_open_port, development_builds;
     for (const BrokerId id : reachable_) {
       const Result<BlockingConnection*> broker = client_.broker(id);
       const std::string name = std::to_string(id.value);
       if (!broker) continue;
       brokers[id] = settings_of(**broker, kBrokerResource, {name}, settings_with_risks(),
                                 client_.settings().request_timeout)[name];
-      if (has_open_http_port(brokers[id]) && runs_quokka(**broker)) with_open_port.push_back(id);
+      const Software software = software_of(**broker);
+      if (has_open_http_port(brokers[id]) && software != Software::kafka)
+        with_open_port.push_back(id);
+      if (software == Software::development_build) development_builds.push_back(id);
     }
+    if (!development_builds.empty()) add(risk_of_development_build(development_builds));
     if (!with_open_port.empty()) add(risk_of_open_http_port(with_open_port));
     const bool has_offsets_topic = view_->topic(kGroupMetadataTopic) != nullptr;
     if (reachable_.size() == view_->brokers().size())

@@ -1,0 +1,19 @@
+# Cross-compiles for arm64. The Makefile includes this file for `make CROSS=arm64`.
+ifneq ($(CROSS),arm64)
+  $(error CROSS is arm64 or unset; not '$(CROSS)')
+endif
+export SYSROOT := $(CURDIR)/build/arm64-root
+export BINUTILS_PREFIX := aarch64-linux-gnu-
+ifeq ($(wildcard $(SYSROOT)),)
+  $(error CROSS=arm64 needs the compiler and libraries that scripts/package/arm64-root.sh installs)
+endif
+
+CROSS_FLAGS := --sysroot=$(SYSROOT)
+ifneq ($(findstring clang,$(CXX)),)
+  CROSS_FLAGS += --target=aarch64-linux-gnu
+else
+  CXX := $(BINUTILS_PREFIX)g++
+endif
+FLAGS += $(CROSS_FLAGS)
+# The command that precedes each program of this build.
+export QUOKKA_EMULATOR := qemu-aarch64 -cpu neoverse-n1 -L $(SYSROOT)
