@@ -44,6 +44,8 @@ void log_start_summary(const StartSummary& summary) {
   log_info("+{}+", std::string(width + 2, '-'));
   for (const std::string& line : lines) log_info("| {}{} |", line, std::string(width - line.size(), ' '));
   log_info("+{}+", std::string(width + 2, '-'));
+  // Start scripts and Testcontainers wait for this line of Kafka's.
+  log_info("[KafkaServer id={}] started", summary.self.value);
 }
 
 }  // namespace quokka

@@ -167,7 +167,8 @@ Result<bool> DirectoryLoader::examine(const LogDirectory& directory, const Direc
     return false;
   }
   if (!name) {
-    if (entry.name != "remote-log-index-cache")
+    // The development image keeps the data of its ZooKeeper here.
+    if (entry.name != "remote-log-index-cache" && entry.name != ".zookeeper")
       note("Ignoring " + path +
            ": it does not have the name of a partition's directory (topic-partition)");
     return false;

@@ -47,6 +47,30 @@ TEST_F(InstallationsTest, ASingleContainerServesGroupsAndTransactions) {
   EXPECT_EQ(internal_replication_factors(bootstrap), (std::vector<size_t>{1, 1}));
 }
 
+TEST_F(InstallationsTest, TheDevelopmentImageReplacesAKraftNodeAndKeepsItsData) {
+  machine.lay_out_image();
+  ASSERT_EQ(machine.run("", {"scripts/package/container/lay-out-development.sh", "@ROOT@"}), 0);
+  const std::string bootstrap = machine.expand("127.0.0.1:@PORT1@");
+  for (const bool is_new : {true, false}) {
+    machine.start(R"(KAFKA_PROCESS_ROLES=broker,controller
+KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER
+KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:@PORT1@,CONTROLLER://127.0.0.1:@PORT2@
+KAFKA_QUOKKA_ADMIN_PORT=-1
+KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=2
+KAFKA_TRANSACTION_STATE_LOG_NUM_PARTITIONS=2
+KAFKA_QUOKKA_HEALTH_PORT=-1
+QUOKKA_ZOOKEEPER_PORT=@PORT3@)",
+                  {"@ROOT@/etc/kafka/docker/run"});
+    ASSERT_TRUE(eventually(60'000, [&] {
+      return machine.process().output().find("from RECOVERY to RUNNING") != std::string::npos;
+    })) << machine.process().output();
+    if (is_new) use_both_coordinators(bootstrap);
+    EXPECT_EQ(internal_replication_factors(bootstrap), (std::vector<size_t>{1, 1}));
+    machine.process().terminate();
+    EXPECT_EQ(machine.process().wait(60'000), 0);
+  }
+}
+
 TEST_F(InstallationsTest, ThreeContainersReplicateOffsetsThoughAClientWaitsAtTheFirst) {
   std::array<Installation, 2> others;
   for (Installation& each : others) prepare(each);

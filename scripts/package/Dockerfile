@@ -1,5 +1,7 @@
-# docker build -t quokka -f scripts/package/Dockerfile .
-# docker run --network host -e KAFKA_ZOOKEEPER_CONNECT=localhost:2181 -v quokka:/var/lib/quokka quokka
+# The image for production has only the broker and the tools:
+#   docker build -t quokka -f scripts/package/Dockerfile .
+# The image for development adds Java and ZooKeeper:
+#   docker build -t quokka-dev --target development --build-arg PGO=0 -f scripts/package/Dockerfile .
 ARG DEBIAN=debian:12
 FROM $DEBIAN AS build
 WORKDIR /source
@@ -10,31 +12,46 @@ COPY . .
 ARG VERSION
 ARG COMMIT=unknown
 ARG PGO=1
-RUN make -s -j"$(nproc)" tar COMMIT="$COMMIT" PGO="$PGO" ${VERSION:+VERSION="$VERSION"} && mkdir /opt/quokka && tar -xzf build/quokka-*.tar.gz --strip-components=1 -C /opt/quokka
+# An image brings its own glibc, so only a release checks that the archive runs on an older one.
+ARG PORTABLE=0
+RUN make -s -j"$(nproc)" tar PORTABLE="$PORTABLE" COMMIT="$COMMIT" PGO="$PGO" ${VERSION:+VERSION="$VERSION"} && \
+    scripts/package/unpack-for-image.sh build/quokka-*.tar.gz /opt
 
 # `docker build --target symbols --output . ...` writes the symbols of the image's programs.
 FROM scratch AS symbols
 COPY --from=build /source/build/quokka-*.symbols.tgz /
 
-FROM $DEBIAN-slim
-# The broker loads libcurl for the URL of an identity provider, and libgssapi for Kerberos. Health
-# checks and *_COMMAND variables in existing Compose files use curl, nc, route and pgrep.
-RUN apt-get update -q && apt-get install -q -y --no-install-recommends \
-      ca-certificates libcurl4 libgssapi-krb5-2 curl netcat-openbsd net-tools procps && \
-    rm -rf /var/lib/apt/lists/*
-# 999 owns the volumes of earlier releases.
-RUN groupadd --system --gid 999 quokka && \
-    useradd --system --uid 999 --gid 999 --home-dir /var/lib/quokka quokka
+FROM build AS build-deb
+ARG VERSION
+ARG COMMIT=unknown
+ARG PGO=1
+RUN make -s -j"$(nproc)" deb COMMIT="$COMMIT" PGO="$PGO" ${VERSION:+VERSION="$VERSION"}
+
+# `--target packages --output DIRECTORY` writes the archive, the Debian package and their symbols.
+FROM scratch AS packages
+COPY --from=build-deb /source/build/quokka*gz /source/build/quokka*.deb /
+
+FROM $DEBIAN-slim AS runtime
 COPY --from=build /opt/quokka /opt/quokka
-COPY scripts/package/container-start.sh /opt/quokka/share/quokka/scripts/package/
-COPY scripts/package/container /opt/quokka/share/quokka/scripts/package/container
-RUN /opt/quokka/share/quokka/scripts/package/container/lay-out-image.sh
+RUN /opt/quokka/share/quokka/scripts/package/container/install-image.sh runtime
 ENV PATH=/opt/quokka/bin:$PATH KAFKA_HOME=/opt/kafka
-# Kubernetes can verify runAsNonRoot only for a numeric user.
-USER 999:999
 # Compose hands the anonymous volume of the previous container only to an image that declares it.
 # container/volumes.sh refuses to start where such a volume may hide data.
 VOLUME /var/lib/quokka /var/lib/kafka/data /kafka
 EXPOSE 9092 9645
-HEALTHCHECK --interval=10s --timeout=5s --start-period=10m CMD ["health-check.sh"]
 ENTRYPOINT ["container-start.sh"]
+
+FROM runtime AS development
+COPY --from=build /opt/zookeeper /opt/quokka/share/quokka/zookeeper
+RUN /opt/quokka/share/quokka/scripts/package/container/install-image.sh development
+USER 999:999
+WORKDIR /home/quokka
+EXPOSE 9644
+# Testcontainers for Node waits for this check.
+HEALTHCHECK --interval=2s --timeout=5s --start-period=10m CMD ["health-check.sh"]
+
+# The last stage is the default target.
+FROM runtime AS production
+# Kubernetes can verify runAsNonRoot only for a numeric user.
+USER 999:999
+HEALTHCHECK --interval=10s --timeout=5s --start-period=10m CMD ["health-check.sh"]

@@ -41,6 +41,10 @@ parts=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/container
 . "$parts/topics.sh"
 # shellcheck source=scripts/package/container/health-port.sh
 . "$parts/health-port.sh"
+# shellcheck source=scripts/package/container/kraft-node.sh
+. "$parts/kraft-node.sh"
+# shellcheck source=scripts/package/container/development.sh
+. "$parts/development.sh"
 
 # Process 1 ignores the signals that it has no handler for.
 trap 'exit 143' TERM
@@ -58,6 +62,7 @@ read_properties_file
 read_command_line "$@"
 run_value_commands
 apply_variables
+if is_development_image; then replace_single_kraft_node; fi
 reject_kraft
 choose_log_directories
 derive_listeners
@@ -67,14 +72,20 @@ if [ "$is_bitnami" = 1 ]; then
   apply_bitnami_keystores
   apply_bitnami_users
 fi
+if is_development_image; then
+  apply_development_defaults
+  choose_zookeeper
+fi
 parse_topics
 stop_if_problems
 
 if [ "$only_check" = 0 ]; then
   mark_new_volume
   mark_anonymous_volumes
+  if [ -n "$zookeeper_directory" ]; then start_zookeeper; fi
   create_scram_users
   create_topics_in_background
   choose_health_port
+  if is_development_image; then supervise_broker "$@"; fi
 fi
 start_broker "$@"

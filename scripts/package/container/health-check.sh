@@ -2,13 +2,16 @@
 # usage: health-check.sh [PID]
 #
 # The HEALTHCHECK of the image. It fails while the container's broker, or the one with this process
-# id, is not ready. A container that runs only tools, or has no health port, is healthy.
+# id, is not ready. A broker without a health port is healthy, and so is a production container that
+# runs only tools.
 set -euo pipefail
 # shellcheck source=scripts/locate.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../locate.sh"
 
 pid=${1:-$(processes_matching quokka-broker quokka.health.port= | sed -n 1p)}
 if [ -z "$pid" ]; then
+  # Testcontainers starts the entry point only after the container has run for a moment.
+  [ ! -e "${QUOKKA_CONTAINER_ROOT:-}/etc/quokka-development" ] || fail "no broker runs"
   entry_points='(container-start\.sh|start-kafka\.sh|/docker/(run|launch)|/run\.sh)( |$)'
   [ -z "$(processes_matching bash "$entry_points")" ] || fail "the broker has not started yet"
   exit 0

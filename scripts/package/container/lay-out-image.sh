@@ -32,8 +32,10 @@ chmod 666 "$root"/opt/{,bitnami/}kafka/config/server.properties
 link "${parts%/*}/container-start.sh" /usr/local/bin/container-start.sh /usr/bin/start-kafka.sh \
   /etc/confluent/docker/{run,launch} /etc/kafka/docker/{run,launch} \
   /opt/bitnami/scripts/kafka/{entrypoint,run}.sh /entrypoint.sh /run.sh
-# The entry point does the work of these steps.
-link /bin/true /etc/confluent/docker/{configure,ensure}
+# The entry point does the work of these steps. The scripts of Testcontainers overwrite them.
+for step in configure ensure; do
+  install -m 777 <(echo '#!/bin/sh') "$root/etc/confluent/docker/$step"
+done
 : > "$root/etc/confluent/docker/bash-config"
 
 link "$parts/health-check.sh" /usr/local/bin/health-check.sh

@@ -97,7 +97,8 @@ reject_kraft() {
   if [ -z "$found" ]; then return; fi
   problem "This container is configured for KRaft (${found# }), but Quokka is coordinated by" \
     "ZooKeeper and cannot take over a KRaft cluster. For a new cluster, remove these settings" \
-    "and the controller's listener, add a ZooKeeper service, and set KAFKA_ZOOKEEPER_CONNECT."
+    "and the controller's listener, add a ZooKeeper service, and set KAFKA_ZOOKEEPER_CONNECT." \
+    "The development image accepts them only for one node that is both broker and controller."
   stop_if_problems
 }
 
