@@ -182,6 +182,16 @@ TEST_F(LeaderChangeTest, ALeaderThatIsReassignedKeepsItsUnreplicatedAcknowledged
   EXPECT_EQ(strays(), 1u);
 }
 
+TEST_F(LeaderChangeTest, ARemovedLogIsKeptIfItsAcknowledgedRecordsCannotBeCopied) {
+  ASSERT_FALSE(waits());
+  auto& condition = partition()->log()->health()->activity().condition;
+  condition = DiskCondition::hanging;
+  ASSERT_EQ(table->stop(testing::kPartition, LeaderEpoch(1), true), ErrorCode::KAFKA_STORAGE_ERROR);
+  condition = DiskCondition::responsive;
+  ASSERT_EQ(table->stop(testing::kPartition, LeaderEpoch(1), true), ErrorCode::NONE);
+  EXPECT_EQ(strays(), 1u);
+}
+
 TEST_F(LeaderChangeTest, AnExpiredPreparationAcknowledgesNothing) {
   ASSERT_TRUE(produce()->waits);
   prepare();

@@ -442,21 +442,27 @@ void PartitionFollower::apply_held_log_start() {
   (void)follow_log_start();
 }
 
-void PartitionFollower::keep_acknowledged_tail() {
+bool PartitionFollower::keep_acknowledged_tail() {
   Offset from;
   {
     StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
     from = log.high_watermark();
     // The tail from before an outage is also kept after a restart or a removal.
-    if (from >= parked_.acknowledged_end() || follows_outage(outage_epoch_, log)) return;
+    if (from >= parked_.acknowledged_end() || follows_outage(outage_epoch_, log)) return true;
   }
-  if (!refuse_if_hanging()) return;
-  const auto path = directories_.logs().set_aside(name_, StrayReason::acknowledged_tail, from);
-  if (!path)
-    return log_warn("Cannot keep the acks=1 records of {}: {}", name_, path.error().message);
+  Status kept = refuse_if_hanging();
+  if (kept) {
+    const auto path = directories_.logs().set_aside(name_, StrayReason::acknowledged_tail, from);
+    if (!path) kept = path.error();
+  }
+  if (!kept) {
+    log_warn("Cannot copy the unreplicated acks=1 records of {}: {}", name_, kept.error().message);
+    return false;
+  }
   StateLock lock(*log_->mutex);
   parked_.forget_acks_from(from);
+  return true;
 }
 
 template <class Truncation>

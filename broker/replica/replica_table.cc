@@ -476,7 +476,7 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     if (remove_log && (!may_be_on_failed_disk || leader_epoch != kEpochDuringDelete || outage_while_away)) erase(name);
     if (!remove_log || may_be_on_failed_disk) return ErrorCode::KAFKA_STORAGE_ERROR;
   }
-  bool is_adding = false;
+  bool is_adding = false, has_only_copy = false;
   if (const PartitionPtr partition = find(name.topic, name.partition)) {
     is_adding = partition->standing(surroundings_.self).is_adding;
     const bool unconditional = guard_on("H27 b") && (leader_epoch == kEpochDuringDelete || leader_epoch.value == -1);
@@ -491,7 +491,7 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     const bool topic_goes = leader_epoch == kEpochDuringDelete || (remove_log && unconditional);
     const bool is_replaced = !topic_goes && (remove_log || !partition->state().is_leader);
     partition->control().stop(topic_goes ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NOT_LEADER_OR_FOLLOWER);
-    if (is_replaced) partition->follower().keep_acknowledged_tail();
+    has_only_copy = is_replaced && !partition->follower().keep_acknowledged_tail();
     if (remove_log || topic_goes) erase(name);
   }
   if (!remove_log) return ErrorCode::NONE;
@@ -500,6 +500,7 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   const bool is_current = state && state->leader_epoch >= leader_epoch && (state->leader == kNoLeader || !state->isr.empty());
   const bool has_state = leader_epoch.value >= 0 && state && (is_adding || is_current);
   Removal removal{outage_while_away, has_state && is_still_needed(*state, surroundings_.self, config_of_(name.topic)->min_insync_replicas)};
+  removal.is_needed |= has_only_copy;
   // A repeated request finds no role, and so knows less than the first one.
   if (const auto first = postponed_removals_.find(name); first != postponed_removals_.end())
     removal = {std::max(removal.outage_while_away, first->second.outage_while_away), removal.is_needed || first->second.is_needed};

@@ -120,6 +120,25 @@ TEST_F(FastFailoverTest, AFrozenLeaderDoesNotAcknowledgeWhatHasPiledUpInItsSocke
   }));
 }
 
+TEST(StoppedLeaderTest, KeepsTheAcknowledgedRecordsThatItsFollowersLack) {
+  LocalCluster cluster({.keys = {{"quokka.failover.silence.ms", "-1"},
+                                 {"controlled.shutdown.enable", "false"},
+                                 {"replica.lag.time.max.ms", "120000"}},
+                        .session_timeout_ms = 120'000});
+  KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("t", 1, 3);
+  const int leader =
+      ClusterZnodes(cluster.zookeeper_connect()).partition_state("t", 0)->leader.value;
+  KafkaProducer producer(cluster.address(leader), {{"acks", "1"}});
+  producer.send("t", 0, "before");
+  producer.flush_all_delivered();
+  for (const int id : {1, 2, 3})
+    if (id != leader) cluster.kill_broker(id);
+  producer.send("t", 0, "only here");
+  producer.flush_all_delivered();
+  EXPECT_EQ(cluster.stop_broker(leader), 0);
+  EXPECT_THAT(cluster.broker(leader).output(), HasSubstr("its acks=1 records were replicated"));
+}
+
 TEST_F(FastFailoverTest, AnUnreachableControllerLearnsFromZookeeperThatItLeadsNoMore) {
   const int victim = znodes_.controller();
   const int32_t partition = partition_led_by(victim);
