@@ -103,7 +103,8 @@ start_daemon() {  # output file, command...
   shift
   mkdir -p "$(dirname "$output")" 2> /dev/null || fail "cannot write logs to $(dirname "$output"): set LOG_DIR to another directory"
   remember_sizes_of_logs "$(dirname "$output")"
-  setsid nohup "$@" >> "$output" 2>&1 < /dev/null &
+  # Minimal systems lack setsid.
+  $(command -v setsid) nohup "$@" >> "$output" 2>&1 < /dev/null &
   # shellcheck disable=SC2034
   daemon_pid=$!
   # Until it has become setsid it looks like this script.

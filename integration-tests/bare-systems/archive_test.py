@@ -18,6 +18,15 @@ QUICK_START = """
     until grep -qs 'binding to port' zookeeper.out; do sleep 0.1; done
     bin/kafka-server-start.sh config/server.properties
 """
+# The client needs the system's CAs, and OpenSSL's legacy provider for a keystore as of Java 8.
+RED_HAT_PATHS = """
+    cd /files
+    openssl pkcs12 -export -legacy -in broker.pem -passout pass:secret > old.p12
+    printf '%s\\n' security.protocol=SSL ssl.keystore.{location=$PWD/old.p12,password=secret} > tls
+    install -D -m 644 authority.pem /etc/pki/tls/certs/ca-bundle.crt
+    mv /usr/lib/*/ossl-modules /usr/lib64
+    rm -r /usr/lib/ssl /etc/ssl
+"""
 BROKER = "--bootstrap-server localhost:9092"
 
 
@@ -81,11 +90,7 @@ class ArchiveTest(ContainerTest):
                 "ssl.keystore.location": "/files/broker.pem",
             }
         )
-        system.execute(
-            "rm -r /usr/lib/ssl /etc/ssl; echo security.protocol=SSL > /files/tls\n"
-            "install -D -m 644 /files/authority.pem /etc/pki/tls/certs/ca-bundle.crt",
-            as_root=True,
-        )
+        system.execute(RED_HAT_PATHS, as_root=True)
         topic = "--bootstrap-server localhost:9093 --topic tiered"
         system.execute(f"""
             bin/kafka-topics.sh {topic} --command-config /files/tls --create \
@@ -98,4 +103,5 @@ class ArchiveTest(ContainerTest):
         self.assertEqual(records, run(["seq", "1000"]))
         libraries = system.execute("cat $(grep -ls libcurl /proc/[0-9]*/maps)", as_root=True)
         self.assertIn(f"{GLIBC}/libc.so.6", libraries)
-        self.assertNotIn(" /usr/lib/", libraries)
+        self.assertIn("/older/libstdcxx/lib/libstdc++.so.6.0.29", libraries)
+        self.assertIn("/older/libcurl/lib/libcurl.so", libraries)

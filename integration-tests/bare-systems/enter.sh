@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# usage: enter.sh LAYERS DIRECTORY USER [SOURCE:TARGET]... -- COMMAND...
+# usage: enter.sh LAYERS DIRECTORY USER HOST_NAME [SOURCE:TARGET]... -- COMMAND...
 #
 # Runs a command on the colon-separated read-only LAYERS, with its changes in DIRECTORY/upper.
 # The mounts and all processes end with the command, which is process 1.
@@ -11,10 +11,10 @@ mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/upper,workdir=$2/work" "$ro
 mount -t proc proc "$root/proc"
 mount -t tmpfs tmpfs "$root/dev/shm"
 for device in null zero random urandom; do mount --bind "/dev/$device" "$root/dev/$device"; done
-for ((i = 4; ; i++)); do
+for ((i = 5; ; i++)); do
   [ "${!i}" != -- ] || break
   mkdir -p "$root${!i#*:}"
   mount --bind "${!i%%:*}" "$root${!i#*:}"
 done
-hostname container
+hostname "$4"
 exec chroot --userspec="$user" "$root" "${@:i+1}"

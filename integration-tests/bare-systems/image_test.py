@@ -26,7 +26,8 @@ class ImageTest(ContainerTest):
         container.wait_for("] started")
         self.check_first_record()
         # A published port arrives at the container's own address.
-        request = urllib.request.Request("http://127.0.0.2:9644/", None, {"Host": "localhost"})
+        headers = {"Host": "localhost:9644", "Accept": "text/html"}
+        request = urllib.request.Request("http://127.0.0.2:9644/", None, headers)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as page:
             self.assertIn(b"Quokka", page.read())
         self.assertEqual(container.stop(), 0)

@@ -22,6 +22,7 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 class Image:
     layers: list[str]  # The topmost comes first.
     user: str = "0:0"
+    host_name: str = "container"  # The clients of the tests cannot resolve it.
     directory: str = "/"
     variables: dict[str, str] = field(default_factory=lambda: {"PATH": PATH})
     entry_point: list[str] = field(default_factory=list)
@@ -30,7 +31,7 @@ class Image:
     def enter(self, changes: Path, mounts: dict[Path, str]) -> list[str]:
         layers = ":".join(f"{HOME}/{name}/upper" for name in self.layers)
         binds = [f"{source}:{target}" for source, target in mounts.items()]
-        return [f"{HERE}/enter.sh", layers, str(changes), self.user, *binds, "--"]
+        return [f"{HERE}/enter.sh", layers, str(changes), self.user, self.host_name, *binds, "--"]
 
     def environment(self, variables: dict[str, str]) -> list[str]:
         pairs = [f"{name}={value}" for name, value in (self.variables | variables).items()]
@@ -47,6 +48,8 @@ def read_stages() -> dict[str, Image]:
                 image.layers, image.steps = [name, *image.layers], []
             case ["COPY", "--from=build", source, target]:
                 image.steps.append(f"cp -a /mnt/build{source} {target}")
+            case ["COPY", source, target]:
+                image.steps.append(f"cp -a /mnt/{source} {target}")
             case ["RUN", *words]:
                 image.steps.append(" ".join(words))
             case ["ENV", *pairs]:
@@ -66,6 +69,7 @@ STAGES = read_stages()
 ONLY_JAVA = Image(
     ["java", "debian"],
     user="1000:1000",
+    host_name="localhost",
     directory="/home/user",
     variables={"PATH": PATH, "HOME": "/home/user"},
     steps=[
@@ -100,7 +104,7 @@ def build(image: Image) -> None:
     changes, parent = HOME / image.layers[0], Image(image.layers[1:])
     shutil.rmtree(changes, ignore_errors=True)
     proxies = {name: value for name, value in os.environ.items() if name.endswith("_proxy")}
-    enter = parent.enter(changes, {HOME / "build": "/mnt/build"})
+    enter = parent.enter(changes, {HOME / "build": "/mnt/build", TREE / "scripts": "/mnt/scripts"})
     run([*enter, *parent.environment(proxies), "sh", "-ec", "\n".join(image.steps)])
 
 

@@ -32,8 +32,10 @@ FROM scratch AS packages
 COPY --from=build-deb /source/build/quokka*gz /source/build/quokka*.deb /
 
 FROM $DEBIAN-slim AS runtime
+COPY scripts/package/container/install-image.sh /usr/local/sbin/
+RUN install-image.sh runtime
 COPY --from=build /opt/quokka /opt/quokka
-RUN /opt/quokka/share/quokka/scripts/package/container/install-image.sh runtime
+RUN /opt/quokka/share/quokka/scripts/package/container/lay-out-image.sh
 ENV PATH=/opt/quokka/bin:$PATH KAFKA_HOME=/opt/kafka
 # Compose hands the anonymous volume of the previous container only to an image that declares it.
 # container/volumes.sh refuses to start where such a volume may hide data.
@@ -43,7 +45,8 @@ ENTRYPOINT ["container-start.sh"]
 
 FROM runtime AS development
 COPY --from=build /opt/zookeeper /opt/quokka/share/quokka/zookeeper
-RUN /opt/quokka/share/quokka/scripts/package/container/install-image.sh development
+RUN install-image.sh development
+RUN /opt/quokka/share/quokka/scripts/package/container/lay-out-development.sh
 USER 999:999
 WORKDIR /home/quokka
 EXPOSE 9644

@@ -2,6 +2,9 @@
 ifneq ($(CROSS),arm64)
   $(error CROSS is arm64 or unset; not '$(CROSS)')
 endif
+ifneq ($(filter deb,$(MAKECMDGOALS)),)
+  $(error the Debian package cannot be cross-compiled; build it on an arm64 machine)
+endif
 export SYSROOT := $(CURDIR)/build/arm64-root
 export BINUTILS_PREFIX := aarch64-linux-gnu-
 ifeq ($(wildcard $(SYSROOT)),)

@@ -3,6 +3,7 @@
 
 # The directory stays empty if this container starts no ZooKeeper.
 zookeeper_directory="" zookeeper_pid="" zookeeper_port=${QUOKKA_ZOOKEEPER_PORT:-2181}
+used_directory=""  # a log directory that has data
 
 is_development_image() { [ -e "$root/etc/quokka-development" ]; }
 
@@ -20,27 +21,35 @@ apply_development_defaults() {
 # ZooKeeper's data is inside the log directory, because each is useless without the other.
 choose_zookeeper() {
   [ -n "${config[log.dirs]:-}" ] || return 0
-  local logs=${config[log.dirs]%%,*}
+  local logs directories
   if [ -n "${overridden[zookeeper.connect]:-}${on_command_line[zookeeper.connect]:-}" ] ||
     [ "${config[zookeeper.connect]:-localhost:2181}" != localhost:2181 ]; then
     note "Not starting ZooKeeper, because zookeeper.connect is set. Without it, this image runs" \
       "its own."
     return
   fi
-  zookeeper_directory=$logs/.zookeeper
+  IFS=', ' read -r -a directories <<< "${config[log.dirs]}"
+  zookeeper_directory=${directories[0]}/.zookeeper
+  for logs in "${directories[@]}"; do
+    if [ -d "$logs/.zookeeper" ]; then zookeeper_directory=$logs/.zookeeper; fi
+    if has_data "$logs"; then used_directory=$logs; fi
+  done
+  : "${CLUSTER_ID:=${KAFKA_KRAFT_CLUSTER_ID:-}}"
   set_config zookeeper.connect "127.0.0.1:$zookeeper_port"
   if [[ ! $zookeeper_port =~ ^[1-9][0-9]{0,4}$ ]] || ((zookeeper_port > 65535)); then
     problem "QUOKKA_ZOOKEEPER_PORT must be a number from 1 to 65535."
   elif [[ ! ${CLUSTER_ID:-} =~ ^[A-Za-z0-9_=+/.-]*$ ]]; then
     problem "CLUSTER_ID is not a cluster id. Create one with 'kafka-storage random-uuid'."
-  elif [ "${#problems[@]}" = 0 ] && has_data "$logs" && [ ! -d "$zookeeper_directory" ]; then
-    problem "$logs has the data of a cluster with another ZooKeeper. Name that in" \
+  elif [[ ${#problems[@]} = 0 && -n $used_directory && ! -d $zookeeper_directory ]]; then
+    problem "$used_directory has the data of a cluster with another ZooKeeper. Name that in" \
       "KAFKA_ZOOKEEPER_CONNECT, or use an empty volume."
   fi
 }
 
 # The container's Java options are meant for a broker, and may name its JAAS file or an agent.
 exec_zookeeper_script() {  # name, arguments...
+  # A terminal sends these signals to all processes, but ZooKeeper must outlive the broker.
+  trap '' INT HUP
   unset "${!KAFKA_@}" JAVA_TOOL_OPTIONS
   export KAFKA_JVM_PERFORMANCE_OPTS="-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
   export KAFKA_LOG4J_OPTS=-Dlog4j.configuration=file:$base/config/tools-log4j.properties
@@ -71,7 +80,7 @@ start_zookeeper() {
     kill -0 "$zookeeper_pid" 2> /dev/null || fail "ZooKeeper has failed to start. See above."
     sleep 0.1
   done
-  if [ -n "${CLUSTER_ID:-}" ] && ! has_data "${config[log.dirs]%%,*}"; then store_cluster_id; fi
+  if [[ -n $CLUSTER_ID && -z $used_directory ]]; then store_cluster_id; fi
 }
 
 store_cluster_id() {

@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # usage: install-image.sh runtime | development
 #
-# Installs the packages, user and paths of a stage of the Dockerfile.
+# Installs the packages and the user of a stage of the Dockerfile.
 set -euo pipefail
-parts=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 
 install_packages() {
   apt-get update -q
@@ -19,7 +18,6 @@ case ${1:-} in
     # 999 owns the volumes of earlier releases.
     groupadd --system --gid 999 quokka
     useradd --system --uid 999 --gid 999 --home-dir /var/lib/quokka quokka
-    "$parts/lay-out-image.sh"
     ;;
   development)
     # Java's package needs this directory, which Debian's slim image may lack.
@@ -27,7 +25,6 @@ case ${1:-} in
     install_packages default-jre-headless
     # Testcontainers starts sh, and dash drops variables with a hyphen, as in SCRAM-SHA-512.
     ln -sf bash /bin/sh
-    "$parts/lay-out-development.sh"
     ;;
   *) sed -n '2s/^# //p' "$0" >&2; exit 2 ;;
 esac

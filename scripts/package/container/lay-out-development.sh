@@ -7,6 +7,7 @@ root=${1:-}
 parts=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 
 # The scripts of Testcontainers write to these directories, as any user.
-install -d -m 777 "$root"/{home/quokka,var/lib/zookeeper/{data,log},etc/confluent/docker}
+install -d -m 777 "$root"/{home/quokka,var/lib/zookeeper/{data,log},etc/confluent/docker} \
+  "$root/tmp/kraft-combined-logs"
 install -m 777 "$parts/configure.sh" "$root/etc/confluent/docker/configure"
 : > "$root/etc/quokka-development"

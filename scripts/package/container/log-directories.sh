@@ -23,6 +23,7 @@ find_data() {
   for directory in "${config[log.dirs]:-}" "${config[log.dir]:-}" "$root/tmp/kafka-logs"; do
     if [ -n "$directory" ]; then candidates+=("$directory"); fi
   done
+  if [ "$replaces_kraft" = 1 ]; then candidates+=("$root/tmp/kraft-combined-logs"); fi
   # wurstmeister's directory has the host name, which changes when a container is created again.
   # Several brokers may share /kafka.
   if ! has_data "$of_host"; then
