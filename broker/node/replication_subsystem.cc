@@ -142,7 +142,10 @@ void ReplicationSubsystem::on_replicas_offline(const std::vector<TopicPartition>
 // Retries are more frequent, because brokers leave and controllers change within a second.
 void ReplicationSubsystem::drain(Task done) {
   const BrokerConfig& config = context_.config();
-  if (!config.controlled_shutdown_enable) return done();
+  if (!config.controlled_shutdown_enable)
+    return prepare_leader_change(
+        replicas_.all(), context_.loop(),
+        [this, done = std::move(done)](bool) mutable { end_drain(std::nullopt, std::move(done)); });
   const int retries = std::max(0, config.controlled_shutdown_max_retries - 1);
   const int64_t backoff_ms =
       std::min(config.controlled_shutdown_retry_backoff_ms, kShutdownBackoffMaxMs);
@@ -162,15 +165,35 @@ void ReplicationSubsystem::request_controlled_shutdown(MonoTime deadline, Task d
   ControlledShutdownRequest request;
   request.broker_id = context_.self();
   request.broker_epoch = BrokerEpoch(context_.broker_epoch().load());
-  if (request.broker_epoch.value < 0) return done();
+  if (request.broker_epoch.value < 0) return end_drain(std::nullopt, std::move(done));
   controller_channel_.ask<ControlledShutdownResponse>(
       request, 3, [this, deadline, done = std::move(done)](auto answer) mutable {
-        if (!should_retry_shutdown(remaining_partitions(answer), deadline)) return done();
+        const auto remaining = remaining_partitions(answer);
+        if (!should_retry_shutdown(remaining, deadline))
+          return end_drain(remaining ? std::optional(*remaining) : std::nullopt, std::move(done));
         context_.loop().call_after(kShutdownRetryInterval,
                                    [this, deadline, done = std::move(done)]() mutable {
                                      request_controlled_shutdown(deadline, std::move(done));
                                    });
       });
+}
+
+// The listeners close next, so neither a follower's fetch nor a LeaderAndIsr request that is still
+// in flight would end the waiting writes. A hold of acks=1 would even expire with a success.
+void ReplicationSubsystem::end_drain(std::optional<std::vector<TopicPartition>> unmoved,
+                                     Task done) {
+  if (unmoved) std::ranges::sort(*unmoved);
+  control_requests_.run_without_zookeeper([this, unmoved = std::move(unmoved)] {
+    for (const PartitionPtr& each : replicas_.all()) {
+      const Partition::State state = each->state();
+      // The controller may know of an ISR member that this leader has only proposed.
+      const bool has_moved =
+          unmoved && state.replicas > 1 && !std::ranges::binary_search(*unmoved, each->name());
+      if (state.is_leader && (has_moved || state.in_sync > 1))
+        each->control().stop(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    }
+  });
+  done();
 }
 
 // Also logs the result of the attempt.

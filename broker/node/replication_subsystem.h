@@ -31,6 +31,8 @@ class ReplicationSubsystem final : public Subsystem {
 
  private:
   void request_controlled_shutdown(MonoTime deadline, Task done);
+  // `unmoved` has the leaderships that remain, if the controller has responded.
+  void end_drain(std::optional<std::vector<TopicPartition>> unmoved, Task done);
   bool should_retry_shutdown(const Result<std::vector<TopicPartition>>& remaining,
                              MonoTime deadline) const;
 

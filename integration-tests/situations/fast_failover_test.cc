@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 
 #include "integration-tests/clients/cluster_znodes.h"
@@ -21,13 +22,14 @@ constexpr char kReports[] = "/cluster/quokka_failure_reports";
 // The brokers reach each other through relays. Each broker leads one partition of the topic "t".
 class FastFailoverTest : public ::testing::Test {
  protected:
-  FastFailoverTest() : cluster_(options()), znodes_(cluster_.zookeeper_connect()) {
+  explicit FastFailoverTest(const char* silence_ms = "1500")
+      : cluster_(options(silence_ms)), znodes_(cluster_.zookeeper_connect()) {
     KafkaAdmin(cluster_.bootstrap())
         .create_topic_and_wait("t", 3, 3, {{"min.insync.replicas", "2"}});
   }
 
-  ClusterOptions options() {
-    ClusterOptions wanted{.keys = {{"quokka.failover.silence.ms", "1500"},
+  ClusterOptions options(const char* silence_ms) {
+    ClusterOptions wanted{.keys = {{"quokka.failover.silence.ms", silence_ms},
                                    {"auto.leader.rebalance.enable", "false"},
                                    {"replica.lag.time.max.ms", "120000"}},
                           .session_timeout_ms = 120'000};
@@ -118,6 +120,27 @@ TEST_F(FastFailoverTest, AFrozenLeaderDoesNotAcknowledgeWhatHasPiledUpInItsSocke
   EXPECT_TRUE(eventually_slowly(kPatienceMs, [&] {
     return records_of(cluster_.bootstrap(), "t", 3).back().value == "while frozen";
   }));
+}
+
+class UnreachableLeaderTest : public FastFailoverTest {
+ protected:
+  UnreachableLeaderTest() : FastFailoverTest("-1") {}
+};
+
+TEST_F(UnreachableLeaderTest, AControlledShutdownEndsWaitingWritesWithoutLeaderAndIsr) {
+  const int victim = other_than(znodes_.controller());
+  const int32_t partition = partition_led_by(victim);
+  expect_writes_through(victim);
+  const std::string segment = cluster_.data_directory(victim) + "/t-" + std::to_string(partition) +
+                              "/00000000000000000000.log";
+  const auto size = std::filesystem::file_size(segment);
+  relays_.at(victim).relay.reset();
+  KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}});
+  producer.send("t", partition, "waits for the followers");
+  ASSERT_TRUE(eventually(kPatienceMs, [&] { return std::filesystem::file_size(segment) > size; }));
+  // A request that still waited would keep its connection open for ten seconds.
+  EXPECT_EQ(cluster_.stop_broker(victim, 9'500), 0);
+  producer.flush_all_delivered();
 }
 
 TEST(StoppedLeaderTest, KeepsTheAcknowledgedRecordsThatItsFollowersLack) {
