@@ -59,15 +59,15 @@ find_http_port() {  # process id
 
 # Prints the HTTP status of a page, or nothing if the broker does not respond. Status 400 is not
 # printed, because that is how a Kafka listener responds to HTTP.
-status_of() {  # page
+status_of() {  # page, timeout in seconds
   local request="GET $1 HTTP/1.0"$'\r\n\r\n' answer="" host=${address%/*}
   if [ "$scheme" = https ]; then
     if [[ $host == *:* ]]; then host=[$host]; fi
-    answer=$(timeout 5 openssl s_client -quiet -connect "$host:${address#*/}" \
+    answer=$(timeout "${2:-5}" openssl s_client -quiet -connect "$host:${address#*/}" \
       <<< "$request" 2> /dev/null) || true
   else
     # shellcheck disable=SC2016
-    answer=$(timeout 5 bash -c 'exec 3<> "/dev/tcp/$0"; echo "$1" >&3; cat <&3' \
+    answer=$(timeout "${2:-5}" bash -c 'exec 3<> "/dev/tcp/$0"; echo "$1" >&3; cat <&3' \
       "$address" "$request" 2> /dev/null) || true
   fi
   sed -nE '1s/^HTTP[^ ]* (200|401|404|503).*/\1/p' <<< "$answer"
@@ -83,7 +83,7 @@ wait_until() {  # command...
 }
 # A broker that lacks the page, or does not respond, counts as safe to stop. The check ignores
 # partitions that have too few replicas to ever be available without this broker.
-may_stop() { [ "$(status_of "/health/safe-to-stop?unavoidable=ignore")" != 503 ]; }
+may_stop() { [ "$(status_of "/health/safe-to-stop?unavoidable=ignore" 15)" != 503 ]; }
 # Also succeeds if the broker has exited, because systemd would keep restarting it and the wait
 # would be in vain. The new process may listen on another port than the old one.
 is_ready_or_ended() {  # unit
@@ -94,14 +94,15 @@ is_ready_or_ended() {  # unit
 
 restart() {  # unit
   local pid scheme address
-  pid=$(systemctl show --property MainPID --value "$1")
+  pid=$(systemctl show --property MainPID --value "$1") || return 1
   if [ "$pid" = 0 ]; then
     echo "$1 does not run"
     return 1
   fi
   find_http_port "$pid"
   if [ -n "$address" ] && ! may_stop; then
-    echo "$1: waiting, since partitions would be unavailable without this broker"
+    echo "$1: waiting, since partitions would be unavailable without this broker," \
+      "or it has no connection to ZooKeeper"
     if ! wait_until may_stop; then
       echo "$1 was not restarted and goes on running:" \
         "partitions would still be unavailable without it. Try again later: $0 $1"
@@ -119,8 +120,9 @@ restart() {  # unit
 }
 
 if [ $# -eq 0 ]; then
-  mapfile -t units < <(systemctl list-units --plain --no-legend --state=running \
-    'quokka.service' 'quokka@*.service' | cut -d ' ' -f 1)
+  running=$(systemctl list-units --plain --no-legend --state=running 'quokka.service' \
+    'quokka@*.service') || fail "it restarts systemd units, and cannot reach systemd"
+  mapfile -t units < <(printf '%s' "$running" | cut -d ' ' -f 1)
   set -- "${units[@]}"
   if [ $# -eq 0 ]; then
     echo "No broker runs as a service here. To start one: systemctl enable --now quokka"

@@ -114,7 +114,17 @@ void add_insight_pages(std::map<std::string, AdminEndpoint::Page>& pages, Insigh
   };
   pages["/explain"] = [&insight](const std::string& query) { return explain(insight, query); };
   pages["/health/safe-to-stop"] = [&insight, has_password](const std::string& query) {
-    return safe_to_stop(insight, query, has_password);
+    AdminAnswer answer = safe_to_stop(insight, query, has_password);
+    if (answer.status != 200) return answer;
+    const auto late = std::make_shared<LateAnswer>();
+    insight.check_zookeeper([late, answer](bool is_connected) {
+      late->set(
+          is_connected
+              ? answer
+              : text_answer(
+                    503, "not safe to stop: without ZooKeeper, leaders and ISRs cannot change\n"));
+    });
+    return AdminAnswer{.body = "", .late = late};
   };
 }
 

@@ -100,6 +100,10 @@ std::vector<EndangeredPartition> Insight::endangered_by_stop() const {
   return quokka::endangered_by_stop(*view_.get(), self_, min_insync_replicas(), *accused());
 }
 
+void Insight::check_zookeeper(Function<void(bool)> done) const {
+  loop_.post([this, done = std::move(done)]() mutable { done(session_.is_connected()); });
+}
+
 std::vector<Incident> Insight::incidents(const Problems& problems) const {
   return find_incidents(*view_.get(), problems, min_insync_replicas(), *accused());
 }

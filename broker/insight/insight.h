@@ -47,6 +47,7 @@ class Insight final : public Subsystem, public Explainer {
   // Groups the result of explain() by root cause.
   std::vector<Incident> incidents(const Problems& problems) const;
   std::vector<EndangeredPartition> endangered_by_stop() const;
+  void check_zookeeper(Function<void(bool is_connected)> done) const;
   std::shared_ptr<const AccusedBrokers> accused() const { return accused_.get(); }
   MinInsyncReplicasOf min_insync_replicas() const;
   WallTime wall_now() const { return loop_.wall_now(); }

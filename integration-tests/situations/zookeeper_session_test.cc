@@ -312,8 +312,11 @@ TEST_F(BrokerSessionTest, ABrokerKeepsItsRegistrationWhenTheEnsembleWasAway) {
   cluster.wait_until_ready(1);
   KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("t", 1, 1);
   const int64_t before = znodes.registration(1).value().czxid;
+  EXPECT_EQ(cluster.page(1, "/health/serving").substr(9, 3), "200");
   cluster.zookeeper(1).kill();
   ASSERT_TRUE(eventually(60'000, [&] { return cluster.page(1, "/health/ready").find("not registered in ZooKeeper") != std::string::npos; }));
+  EXPECT_EQ(cluster.page(1, "/health/serving").substr(9, 3), "200");
+  EXPECT_EQ(cluster.page(1, "/health/safe-to-stop?unavoidable=ignore").substr(9, 3), "503");
   cluster.start_zookeeper(1);
   cluster.wait_for_zookeeper(1);
   cluster.wait_until_ready(1);
