@@ -20,6 +20,22 @@ if [ "${1:-}" = -zk-tls-config-file ]; then
   # ZooKeeper's client reads its TLS settings as system properties of these names.
   [ -r "$2" ] || fail "-zk-tls-config-file: cannot read $2"
   while IFS='=' read -r key value; do
+    # Kafka has other names for some of them.
+    case $key in
+      zookeeper.ssl.client.enable) key=zookeeper.client.secure ;;
+      zookeeper.ssl.keystore.* | zookeeper.ssl.truststore.*) key=${key/store/Store} ;;
+      zookeeper.ssl.enabled.protocols) key=zookeeper.ssl.enabledProtocols value=${value// /} ;;
+      zookeeper.ssl.cipher.suites) key=zookeeper.ssl.ciphersuites value=${value// /} ;;
+      zookeeper.ssl.crl.enable | zookeeper.ssl.ocsp.enable) key=${key%.enable} ;;
+      zookeeper.ssl.endpoint.identification.algorithm)
+        key=zookeeper.ssl.hostnameVerification
+        if [ -n "$value" ]; then value=true; else value=false; fi
+        ;;
+    esac
+    # ZooKeeper's default socket would connect without TLS.
+    if [ "$key=${value,,}" = zookeeper.client.secure=true ]; then
+      tls=(-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty "${tls[@]}")
+    fi
     case $key in zookeeper.*) tls+=("-D$key=$value") ;; esac
   done < <(properties_in "$2")
   shift 2

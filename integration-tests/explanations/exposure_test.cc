@@ -76,7 +76,8 @@ TEST(Exposure, ScriptsPassNoSecretsAsArguments) {
         << "#!/bin/sh\necho \"$@\"\ncase $* in *@/dev/fd/9*) cat /dev/fd/9 ;; esac\n";
     std::filesystem::permissions(bin + program, std::filesystem::perms::owner_all);
   }
-  std::ofstream(tls) << "zookeeper.ssl.keyStore.password=hunter2 \"a\"\n";
+  std::ofstream(tls)
+      << "zookeeper.ssl.client.enable=true\nzookeeper.ssl.keystore.password=hunter2 \"a\"\n";
   const auto run_with = [&](const std::string& variable, std::vector<std::string> command) {
     command.insert(command.begin(),
                    {"/usr/bin/env", "JAVA_HOME=" + home, "QUOKKA_CONTAINER_ROOT=" + home,
@@ -87,9 +88,11 @@ TEST(Exposure, ScriptsPassNoSecretsAsArguments) {
   };
   EXPECT_THAT(run_with("KAFKA_SSL_KEY_PASSWORD=hunter2", {"scripts/package/container-start.sh"}),
               testing::HasSubstr("--override-from-env ssl.key.password=KAFKA_SSL_KEY_PASSWORD"));
-  EXPECT_THAT(run_with("KAFKA_OPTS=",
-                       {"scripts/zookeeper-shell.sh", "localhost:1", "-zk-tls-config-file", tls}),
-              testing::HasSubstr(R"("-Dzookeeper.ssl.keyStore.password=hunter2 \"a\"")"));
+  EXPECT_THAT(
+      run_with("KAFKA_OPTS=",
+               {"scripts/zookeeper-shell.sh", "localhost:1", "-zk-tls-config-file", tls}),
+      testing::AllOf(testing::HasSubstr("-Dzookeeper.client.secure=true"),
+                     testing::HasSubstr(R"("-Dzookeeper.ssl.keyStore.password=hunter2 \"a\"")")));
   EXPECT_THAT(run_with("KAFKA_OPTS=-Da.password=hunter2",
                        {"scripts/zookeeper-server-start.sh", "config/zookeeper.properties"}),
               testing::HasSubstr("-Da.password=hunter2"));
