@@ -480,7 +480,8 @@ runbook-test: $(OUT)/integration-tests/tiering/integration-tests all
 short-install-test: all
 	@integration-tests/promises/install-test.sh $(VARIANT)
 arm64-test:
-	+@$(MAKE) --no-print-directory CROSS=arm64 VARIANT=debug unit-test
+	+@GTEST_FILTER="-$$(grep '^[^#]' scripts/dev/not-emulated.txt | tr '\n' :)" \
+	  $(MAKE) --no-print-directory CROSS=arm64 VARIANT=debug unit-test
 	+@$(MAKE) --no-print-directory CROSS=arm64 VARIANT=shipped tar
 	@integration-tests/bare-systems/arm64-first-record.sh build/quokka-*-aarch64.tar.gz
 # The tiering tests on real S3 servers, which the script installs below build/.
