@@ -111,7 +111,7 @@ mkdir -p "$directory"
 logs=$(realpath -m "${LOG_DIR:-$directory/logs}")
 wait_seconds=90
 # The variable may be set for this command only.
-stop_command="$here/cluster-stop.sh$([ "$directory" = "$(QUOKKA_CLUSTER_DIR='' cluster_directory_default)" ] || echo " --dir $directory")"
+stop_command="$(printf %q "$here")/cluster-stop.sh$([ "$directory" = "$(QUOKKA_CLUSTER_DIR='' cluster_directory_default)" ] || printf ' --dir %q' "$directory")"
 
 # A start that ends half-way leaves what it started.
 say_what_runs() {

@@ -23,7 +23,7 @@ triplet=$("${BINUTILS_PREFIX:-}g++" -dumpmachine)
 
 "${MAKE:-make}" -s -o all install DESTDIR="$work" PREFIX="/$name" PROGRAMS="$*"
 scripts/package/split-symbols.sh "$work/symbols/$name/lib/debug" "$tree"/bin/quokka-{broker,tools}
-ln -s ../share/quokka/scripts/{cluster-start,cluster-stop,broker-restart}.sh "$tree/bin"
+ln -s ../share/quokka/scripts/cluster-{start,stop}.sh "$tree/bin"
 cp LICENSE "$tree"
 
 # These libraries are compiled in.

@@ -22,8 +22,9 @@ apply_development_defaults() {
 choose_zookeeper() {
   [ -n "${config[log.dirs]:-}" ] || return 0
   local logs directories
-  if [ -n "${overridden[zookeeper.connect]:-}${on_command_line[zookeeper.connect]:-}" ] ||
-    [ "${config[zookeeper.connect]:-localhost:2181}" != localhost:2181 ]; then
+  local connect=${config[zookeeper.connect]:-}
+  local is_given=${overridden[zookeeper.connect]:-}${on_command_line[zookeeper.connect]:-}
+  if [[ -n $connect && (-n $is_given || $connect != localhost:2181) ]]; then
     note "Not starting ZooKeeper, because zookeeper.connect is set. Without it, this image runs" \
       "its own."
     return
@@ -80,7 +81,12 @@ start_zookeeper() {
     kill -0 "$zookeeper_pid" 2> /dev/null || fail "ZooKeeper has failed to start. See above."
     sleep 0.1
   done
-  if [[ -n $CLUSTER_ID && -z $used_directory ]]; then store_cluster_id; fi
+  [ -n "$CLUSTER_ID" ] || return 0
+  if [ -z "$used_directory" ]; then
+    store_cluster_id
+  elif ! grep -qsF -- "$CLUSTER_ID" "$used_directory/meta.properties"; then
+    note "Ignoring CLUSTER_ID: the cluster in $used_directory has another id already."
+  fi
 }
 
 store_cluster_id() {
