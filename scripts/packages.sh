@@ -147,7 +147,9 @@ Maven, for Apache ZooKeeper's jars|has_program mvn|maven
 unzip|has_program unzip|unzip"
 }
 
-bare_system_needs() { echo "debootstrap|has_program debootstrap /usr/sbin/debootstrap|debootstrap"; }
+bare_system_needs() {
+  echo "debootstrap|has_program debootstrap /usr/sbin/debootstrap|debootstrap"
+}
 
 arm64_needs() {
   echo "g++ for arm64|has_program aarch64-linux-gnu-g++|g++-aarch64-linux-gnu
