@@ -1,6 +1,7 @@
 #include "tools/bench/polled_streams.h"
 
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -221,8 +222,14 @@ void PolledStreams::wait(MonoTime end) {
   const timespec patience{left / 1000000, left % 1000000 * 1000};
   std::array<epoll_event, 256> events;
   // glibc 2.34 has no function for this system call.
-  const long count =
+  long count =
       ::syscall(SYS_epoll_pwait2, epoll_, events.data(), events.size(), &patience, nullptr, 0L);
+  // Linux before 5.11, qemu-user and older seccomp profiles lack it too.
+  if (count < 0 && (errno == ENOSYS || errno == EPERM)) {
+    pollfd readable{epoll_, POLLIN, 0};
+    ::ppoll(&readable, 1, &patience, nullptr);
+    count = ::epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), 0);
+  }
   QUOKKA_CHECK(count >= 0 || errno == EINTR, std::string("epoll: ") + std::strerror(errno));
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<size_t>(i)];
