@@ -167,7 +167,7 @@ Result<bool> DirectoryLoader::examine(const LogDirectory& directory, const Direc
     return false;
   }
   if (!name) {
-    // The development image keeps the data of its ZooKeeper here.
+    // The development image keeps ZooKeeper's data in .zookeeper.
     if (entry.name != "remote-log-index-cache" && entry.name != ".zookeeper")
       note("Ignoring " + path +
            ": it does not have the name of a partition's directory (topic-partition)");

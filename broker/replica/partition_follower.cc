@@ -448,7 +448,7 @@ bool PartitionFollower::keep_acknowledged_tail() {
     StateLock lock(*log_->mutex);
     const Log& log = *log_->log;
     from = log.high_watermark();
-    // The tail from before an outage is also kept after a restart or a removal.
+    // After an outage of the whole ISR, a later truncation or removal sets the records aside.
     if (from >= parked_.acknowledged_end() || follows_outage(outage_epoch_, log)) return true;
   }
   Status kept = refuse_if_hanging();

@@ -221,10 +221,10 @@ void PolledStreams::wait(MonoTime end) {
   const int64_t left = deferred_.empty() ? std::max<int64_t>(end.us - polling_now().us, 0) : 0;
   const timespec patience{left / 1000000, left % 1000000 * 1000};
   std::array<epoll_event, 256> events;
-  // glibc 2.34 has no function for this system call.
+  // glibc 2.34 has no wrapper for epoll_pwait2.
   long count =
       ::syscall(SYS_epoll_pwait2, epoll_, events.data(), events.size(), &patience, nullptr, 0L);
-  // Linux before 5.11, qemu-user and older seccomp profiles lack it too.
+  // Linux before 5.11, qemu-user and older seccomp profiles lack the system call itself.
   if (count < 0 && (errno == ENOSYS || errno == EPERM)) {
     pollfd readable{epoll_, POLLIN, 0};
     ::ppoll(&readable, 1, &patience, nullptr);
