@@ -99,7 +99,7 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
     size_t watch_bytes = 0;
   };
 
-  // The session of the process before this one, taken up only to be ended.
+  // A session that is resumed only to be closed: that of the previous process, or this one's after close().
   struct EarlierSession final : ZookeeperHandle::Owner {
     EarlierSession(Core& c, int64_t i) : core(c), id(i) {}
     void on_state(ZookeeperHandle::State state, const SessionKey& now, int32_t timeout) override;
@@ -109,6 +109,7 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
     Core& core;
     const int64_t id;
     std::unique_ptr<ZookeeperHandle> handle;
+    Function<void(bool has_ended)> on_confirmed;  // set only by confirm_close()
   };
 
   Core(Loop& l, Pool& p, ZookeeperSettings s) : loop(l), pool(p), settings(std::move(s)) {}
@@ -144,6 +145,8 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   void tell_watch(WatchEvent event, const std::string& path);
   void store(const SessionKey& key);
   void close(Task done);
+  void confirm_close(const SessionKey& key, Task done);
+  void remove_file(Task done);
 
   template <class F>
   Task task(F f) {
@@ -172,6 +175,7 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   int64_t id = 0;
   int32_t timeout_ms = 0;
   bool expiring = false;  // between `expired` and `established`
+  bool has_ephemerals = false;  // This client has tried to create an ephemeral znode.
   size_t closing = 0;  // handles that are being closed
   Task close_done;
   // The file is written by the pool, one write at a time, the last one wins.
@@ -248,6 +252,7 @@ void ZookeeperClient::Core::resume_and_close(const SessionKey& key) {
 
 void ZookeeperClient::Core::EarlierSession::on_state(ZookeeperHandle::State state, const SessionKey& now, int32_t) {
   if (state == ZookeeperHandle::State::connecting) return;
+  if (on_confirmed) return std::exchange(on_confirmed, {})(state == ZookeeperHandle::State::connected || state == ZookeeperHandle::State::expired);
   const bool is_alive = state == ZookeeperHandle::State::connected && now.id == id;
   log_info("ZooKeeper session 0x{:x} of an earlier run of this broker {}", static_cast<uint64_t>(id),
            is_alive ? "is still open and is closed now" : "has expired or was closed");
@@ -315,6 +320,7 @@ void ZookeeperClient::Core::call(ZkRequest::Kind kind, std::vector<ZkOp> ops, st
     return fail_later(std::move(operation), ZkOutcome::invalid_argument);
   }
   if (expiring) return fail_later(std::move(operation), ZkOutcome::session_expired);
+  for (const ZkOp& op : operation.request.ops) has_ephemerals |= op.mode == CreateMode::ephemeral;
   size_t index = 0;
   if (watch == Watch::yes) index = home_of({kind == ZkRequest::Kind::get_children, operation.request.path});
   Session& session = *sessions[index];
@@ -586,26 +592,47 @@ void ZookeeperClient::Core::close(Task done) {
   scope.close();
   ensemble.reset();
   listeners.clear();
+  const bool was_connected = sessions[0]->connected;
   for (auto& session : sessions) {
     session->held.clear();
     session->sent.clear();
     retire(*session);
   }
   if (earlier && earlier->handle) retire(std::move(earlier->handle), nullptr);
-  close_done = [this, d = std::move(done)]() mutable {
-    if (settings.session_file.path.empty()) {
-      if (d) d();
-      return;
-    }
-    pool.run([file = settings.session_file, &to = loop, d2 = std::move(d)]() mutable {
-      remove_session_file(file);
-      to.post([d3 = std::move(d2)]() mutable {
-        if (d3) d3();
-      });
-    });
+  close_done = [this, was_connected, d = done ? std::move(done) : Task([] {})]() mutable {
+    if (has_ephemerals && id != 0) return confirm_close(sessions[0]->key, std::move(d));
+    // If the session may still exist, its file stays, so that the next start closes it.
+    if (!was_connected) return d();
+    remove_file(std::move(d));
   };
   if (closing == 0) loop.post([core = shared_from_this()] {
     if (core->close_done) std::exchange(core->close_done, Task())();
+  });
+}
+
+// zookeeper_close() closes its socket as soon as any packet arrives. If other responses or watch events are pending, the server then drops the
+// connection without reading the close request. The ephemeral znodes would stay, and Kafka could not start with this broker's id. A resumed session has
+// no requests and no watches, so a second close succeeds.
+void ZookeeperClient::Core::confirm_close(const SessionKey& key, Task done) {
+  constexpr Duration kTimeout = Duration::seconds(3);
+  earlier = std::make_unique<EarlierSession>(*this, key.id);
+  earlier->handle = std::make_unique<ZookeeperHandle>(loop, pool, *earlier);
+  const Loop::TimerId timer = loop.call_after(kTimeout, [core = shared_from_this()] { std::exchange(core->earlier->on_confirmed, {})(false); });
+  earlier->on_confirmed = [this, timer, done = std::move(done)](bool has_ended) mutable {
+    if (!has_ended)
+      log_warn("ZooKeeper has not confirmed the end of session 0x{:x}. Kafka can start with this broker's id when the session has expired, after {} ms",
+               static_cast<uint64_t>(earlier->id), timeout_ms);
+    retire(std::move(earlier->handle), [this, has_ended, done = std::move(done)]() mutable { has_ended ? remove_file(std::move(done)) : done(); });
+    loop.cancel(timer);
+  };
+  open(*earlier->handle, key);
+}
+
+void ZookeeperClient::Core::remove_file(Task done) {
+  if (settings.session_file.path.empty()) return done();
+  pool.run([file = settings.session_file, &to = loop, done = std::move(done)]() mutable {
+    remove_session_file(file);
+    to.post(std::move(done));
   });
 }
 

@@ -76,7 +76,7 @@ class ZookeeperClient final : public ZookeeperSession {
   void get(std::string path, Watch watch, DataDone done) override;
   void get_children(std::string path, Watch watch, ChildrenDone done) override;
   void call_after(Duration delay, Task task) override;
-  // The session file goes too.
+  // It removes the session file once the session is known to have ended.
   void close(Task done) override;
 
  private:

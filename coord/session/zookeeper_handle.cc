@@ -252,6 +252,8 @@ std::optional<ZookeeperHandle::State> state_of(int state) {
 // ensemble is away it says the same several times a second.
 void on_log_line(const char* text) {
   std::string_view line(text);
+  // ZookeeperClient logs an expiry itself, and expects one when it confirms a close.
+  if (line.find("has expired") != std::string_view::npos) return;
   // The made-up address and name of a ServerList would only mislead an operator.
   if (line.find(ServerList::kNoServer) != std::string_view::npos) return;
   if (line.find(ServerList::kDomain) != std::string_view::npos) line = line.substr(0, line.rfind(" ["));

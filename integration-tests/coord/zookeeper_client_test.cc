@@ -72,6 +72,28 @@ TEST_F(RealZookeeper, AnOrderlyCloseTakesEphemeralsAndTheFile) {
   EXPECT_FALSE(std::filesystem::exists(settings.session_file.path));
 }
 
+TEST_F(RealZookeeper, ACloseWithRequestsInFlightRemovesTheEphemerals) {
+  ZookeeperClient& other = connect();
+  for (int round = 0; round < 10; ++round) {
+    ZookeeperClient& busy = connect();
+    ASSERT_EQ(create(busy, "/e", "", CreateMode::ephemeral).first, ZkOutcome::ok) << "round " << round;
+    for (int i = 0; i < 200; ++i) busy.exists("/e", Watch::no, [](ZkOutcome, const ZnodeStat&) {});
+    harness.close(busy);
+  }
+  EXPECT_EQ(create(other, "/e", "").first, ZkOutcome::ok);
+}
+
+TEST_F(RealZookeeper, ACloseWithoutAServerKeepsTheFileForTheNextStart) {
+  const ZookeeperSettings settings = harness.settings();
+  ZookeeperClient& first = connect(settings);
+  create(first, "/e", "", CreateMode::ephemeral);
+  ASSERT_TRUE(harness.run_until([&] { return std::filesystem::exists(settings.session_file.path); }));
+  harness.server().kill();
+  harness.close(first);
+  harness.server().start();
+  EXPECT_EQ(exists(connect(settings), "/e").outcome, ZkOutcome::no_node);
+}
+
 TEST_F(RealZookeeper, ASessionOutlivesTheServersRestart) {
   ZookeeperSettings settings = harness.settings();
   settings.session_timeout_ms = 30000;

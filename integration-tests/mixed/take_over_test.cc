@@ -212,7 +212,7 @@ class TakeOverTest : public testing::Test {
       cluster_->start_in_place(broker, is_for_kafka);
     } else {
       const ShellResult result = run(command, broker);
-      ASSERT_EQ(result.status, 0) << result.output << ends_of_logs();
+      ASSERT_EQ(result.status, 0) << ends_of_logs() << result.output;
       if (command.find("--wait-for-brokers") != std::string::npos) expect_service();
     }
   }
@@ -281,7 +281,7 @@ class TakeOverTest : public testing::Test {
       // After a failed start, Kafka's log ends with its shutdown, and not with the cause.
       const std::string log = cluster_->broker(id).output();
       if (const size_t at = log.rfind("Fatal error during"); at != std::string::npos)
-        text += log.substr(at, 3000);
+        text.insert(0, log.substr(at, 3000));
     }
     return text;
   }
