@@ -20,9 +20,11 @@ constexpr int64_t kBytesProbed = 1 << 20;
 // Adds the facts of `other` that make a log less trustworthy.
 ReplicaRecord merged_cautiously(ReplicaRecord own, const ReplicaRecord& other) {
   const Offset purged_end = std::max(own.purged_end, other.purged_end);
+  const LeaderEpoch ack_epoch = std::max(own.ack_epoch, other.ack_epoch);
   if (other.integrity == LogIntegrity::recreated && own.integrity != LogIntegrity::recreated)
     own = other;
   own.purged_end = purged_end;
+  own.ack_epoch = ack_epoch;
   return own;
 }
 
@@ -33,9 +35,10 @@ void distrust_offline_logs(LogDirectory& directory, const LogTable& logs) {
   };
   for (const OfflineLog& log : logs.offline_logs()) {
     if (!log.paths.empty() && std::ranges::none_of(log.paths, is_here)) continue;
-    directory.replicas().set({log.partition, log.topic ? log.topic->topic_id : TopicId()},
-                             {LogIntegrity::recreated,
-                              log.config->cleanup_compact ? PurgedRecords::kNoLimit : Offset(0)});
+    directory.replicas().set(
+        {log.partition, log.topic ? log.topic->topic_id : TopicId()},
+        {LogIntegrity::recreated, log.config->cleanup_compact ? PurgedRecords::kNoLimit : Offset(0),
+         Offset(-1), kAnyAckEpoch});
   }
 }
 
@@ -240,14 +243,18 @@ Log::Recovery DirectoryLoader::load(LogDirectory& directory, const ToLoad& found
   const bool future = parsed->kind == DirectoryName::Kind::future;
   Log::Recovery recovery;
   auto log = open(directory, found, recovery);
-  const LogIntegrity integrity = log ? restore_facts(directory, **log) : LogIntegrity::unknown;
+  const ReplicaRecord facts = log ? restore_facts(directory, **log) : ReplicaRecord();
   if (log && future) {
     ports_.logs.add_future(std::make_shared<FutureLog>(*std::move(log)));
     return recovery;
   }
   if (log) {
     const auto loaded = std::make_shared<PartitionLog>(*std::move(log));
-    loaded->integrity = integrity;
+    loaded->integrity = facts.integrity;
+    {
+      StateLock lock(*loaded->mutex);
+      loaded->acks = UnreplicatedAcks::restored(facts.ack_epoch, *loaded->log);
+    }
     ports_.logs.add(loaded);
     return recovery;
   }
@@ -306,7 +313,7 @@ Result<std::unique_ptr<Log>> DirectoryLoader::open(LogDirectory& directory, cons
   return log;
 }
 
-LogIntegrity DirectoryLoader::restore_facts(LogDirectory& directory, Log& log) {
+ReplicaRecord DirectoryLoader::restore_facts(LogDirectory& directory, Log& log) {
   const ReplicaKey key = replica_key(log);
   // An operator may have moved the log here. Its record is then in the directory that it came from.
   if (!directory.checkpoint(Checkpoint::recovery_point).stored_offset(key.partition)) {
@@ -320,7 +327,7 @@ LogIntegrity DirectoryLoader::restore_facts(LogDirectory& directory, Log& log) {
   const ReplicaRecord facts = directory.previous_run().settle(
       key, log.files().directory(), log.log_end(), log.config()->cleanup_compact);
   log.compaction().purged().raise_end(facts.purged_end);
-  return facts.integrity;
+  return facts;
 }
 
 // Drops the facts of the last shutdown, and the records of logs that are gone.
@@ -340,7 +347,7 @@ void DirectoryLoader::renew_records(LogDirectory& directory) {
         !is_unrecorded_elsewhere(directory, ports_.logs, key.partition))
       file.erase(key);
     else if (stored.integrity == LogIntegrity::intact)
-      file.set(key, {.purged_end = stored.purged_end});
+      file.set(key, {.purged_end = stored.purged_end, .ack_epoch = stored.ack_epoch});
   }
   if (file.header().was_damaged) distrust_offline_logs(directory, ports_.logs);
   file.change_header([](DirectoryHeader& header) { header.was_damaged = false; });

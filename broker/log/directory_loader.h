@@ -84,7 +84,7 @@ class DirectoryLoader : public std::enable_shared_from_this<DirectoryLoader> {
   Log::Recovery load(LogDirectory& directory, const ToLoad& found);
   Result<std::unique_ptr<Log>> open(LogDirectory& directory, const ToLoad& found,
                                     Log::Recovery& recovery);
-  LogIntegrity restore_facts(LogDirectory& directory, Log& log);
+  ReplicaRecord restore_facts(LogDirectory& directory, Log& log);
   void renew_records(LogDirectory& directory);
   void finish_directory(LogDirectory& directory);
   void finish();

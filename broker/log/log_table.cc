@@ -667,6 +667,13 @@ bool LogTable::close_all_in(LogDirectory& directory) {
     MutexLock lock(*each->mutex);
     ReplicaRecord record{each->integrity, each->record().purged_end};
     if (record.integrity != LogIntegrity::unverified) record.closed_end = each->log->log_end();
+    if (each->acks.end > each->log->high_watermark()) {
+      record.ack_epoch = each->acks.epoch;
+      log_warn_every(Duration::seconds(1),
+                     "{} may have acks=1 records that no other replica has. Start this release "
+                     "again to keep them, because Kafka and Quokka 0.4.0 would truncate them",
+                     each->partition);
+    }
     directory.replicas().set(replica_key(*each->log), record);
   }
   return closed && write_checkpoint(directory, Checkpoint::recovery_point).ok() &&

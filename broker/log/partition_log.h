@@ -2,6 +2,7 @@
 // replica of the partition (broker/replica/partition.h) uses the same lock for its own state.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <functional>
@@ -18,6 +19,20 @@ namespace quokka {
 inline ReplicaKey replica_key(Log& log) {
   return {log.files().partition(), log.topic().id().value_or(TopicId())};
 }
+
+// The records that this replica has acknowledged with acks=1 before they were replicated. It must
+// keep a copy of those that it truncates or deletes above the high watermark.
+struct UnreplicatedAcks {
+  // Only the epoch is stored, so after a restart all records of that epoch count as acknowledged.
+  static UnreplicatedAcks restored(LeaderEpoch epoch, const Log& log) {
+    epoch = std::min(epoch, log.epochs().latest());
+    if (epoch.value < 0) return {};
+    return {epoch, log.reader().end_of_epoch(epoch).end_offset};
+  }
+
+  LeaderEpoch epoch;  // the latest leader epoch with such a record
+  Offset end{0};
+};
 
 class PartitionLog {
  public:
@@ -48,6 +63,7 @@ class PartitionLog {
   // Set while the cleaner works on the segments. The log is not replaced during that time.
   bool being_cleaned GUARDED_BY(*mutex) = false;
   MonoTime last_flush GUARDED_BY(*mutex);
+  UnreplicatedAcks acks GUARDED_BY(*mutex);
   // Called after every flush, even a failed one, on the flushing thread and without the lock.
   std::function<void()> on_flushed GUARDED_BY(*mutex);
 
@@ -55,7 +71,7 @@ class PartitionLog {
   ReplicaRecord record() const REQUIRES(*mutex) {
     const bool is_recreated = integrity == LogIntegrity::recreated;
     return {is_recreated ? LogIntegrity::recreated : LogIntegrity::unverified,
-            log->compaction().purged().end()};
+            log->compaction().purged().end(), Offset(-1), acks.epoch};
   }
 
   // Any thread. Returns the health of the log directory that currently holds the log.

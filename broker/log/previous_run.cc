@@ -111,6 +111,7 @@ ReplicaRecord PreviousRun::settle(const ReplicaKey& key, const std::string& path
   ReplicaRecord facts{
       is_marked ? LogIntegrity::recreated : integrity_of(key.partition, stored, log_end),
       lost_purged_end ? log_end : stored.purged_end};
+  facts.ack_epoch = was_damaged_ ? kAnyAckEpoch : stored.ack_epoch;
   // If this start is cancelled, the next one must see that no other program has appended.
   if (facts.integrity == LogIntegrity::recreated) facts.closed_end = log_end;
   // An intact record stays until all logs are loaded, because the start may still be cancelled.

@@ -42,6 +42,7 @@ bool decode_record_line(std::string_view line, ReplicaRecords& records) {
     const ReplicaKey key{{std::string(in.word()), PartitionIndex(in.int32())}, in.uuid()};
     records.replicas[key] = {static_cast<LogIntegrity>(in.int32()), Offset(in.int64()),
                              Offset(in.int64())};
+    if (!in.rest.empty()) records.replicas[key].ack_epoch = LeaderEpoch(in.int32());
   } else if (kind == "promoted") {
     header.promoted_mirrors.push_back(in.uuid());
   } else if (kind == "stamp") {
@@ -86,11 +87,13 @@ std::string encode_replica_records(const ReplicaRecords& records) {
   if (stamp.foreign_count > 0) text += fmt::format("\nforeign {}", stamp.foreign_count);
   text += header.was_damaged ? "\ndamaged\n" : "\n";
   for (const Uuid& id : header.promoted_mirrors) text += "promoted " + id.str() + "\n";
-  for (const auto& [key, record] : records.replicas)
-    text += fmt::format("replica {} {} {} {} {} {}\n", key.partition.topic,
-                        key.partition.partition.value, key.topic_id.str(),
-                        static_cast<int>(record.integrity), record.purged_end.value,
-                        record.closed_end.value);
+  for (const auto& [key, record] : records.replicas) {
+    text +=
+        fmt::format("replica {} {} {} {} {} {}", key.partition.topic, key.partition.partition.value,
+                    key.topic_id.str(), static_cast<int>(record.integrity), record.purged_end.value,
+                    record.closed_end.value);
+    text += record.ack_epoch.value < 0 ? "\n" : fmt::format(" {}\n", record.ack_epoch.value);
+  }
   return text + checksum_line(text);
 }
 

@@ -8,7 +8,8 @@
 //               peer* "\n"
 //   foreign  := "foreign " foreign_count "\n"
 //   promoted := "promoted " mirror_id "\n"
-//   replica  := "replica " topic partition topic_id integrity purged_end closed_end "\n"
+//   replica  := "replica " topic partition topic_id integrity purged_end closed_end
+//               [ack_epoch] "\n"
 //
 // Blanks separate the fields, and numbers are decimal. The CRC covers all lines before its own.
 #pragma once
@@ -32,10 +33,14 @@ struct ReplicaKey {
   auto operator<=>(const ReplicaKey&) const = default;
 };
 
+// It stands for the latest epoch of a log whose record was damaged.
+inline constexpr LeaderEpoch kAnyAckEpoch{INT32_MAX};
+
 struct ReplicaRecord {
   LogIntegrity integrity = LogIntegrity::unverified;  // Only a clean shutdown stores `intact`.
   Offset purged_end{0};                               // see PurgedRecords
-  Offset closed_end{-1};  // the log end offset at a clean shutdown, or -1 while the broker runs
+  Offset closed_end{-1};    // the log end offset at a clean shutdown, or -1 while the broker runs
+  LeaderEpoch ack_epoch{};  // see UnreplicatedAcks
 
   bool operator==(const ReplicaRecord&) const = default;
 };

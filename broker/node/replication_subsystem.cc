@@ -7,7 +7,6 @@
 #include "broker/node/shutdown_takers.h"
 #include "broker/peers/peer_router.h"
 #include "broker/replica/leader_change.h"
-#include "broker/replica/partition_follower.h"
 #include "broker/replica/replica_control.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/controlled_shutdown.h"
@@ -231,15 +230,8 @@ bool ReplicationSubsystem::should_retry_shutdown(
 }
 
 void ReplicationSubsystem::stop(Task done) {
-  fetchers_.stop([this, done = std::move(done)]() mutable {
-    context_.pool().run([this, done = std::move(done)]() mutable {
-      // No clean election can replace a leader that is alone in its ISR, except after an outage.
-      for (const PartitionPtr& each : replicas_.all())
-        if (const Partition::State state = each->state(); !state.is_leader || state.in_sync > 1)
-          each->follower().keep_acknowledged_tail();
-      context_.loop().post(std::move(done));
-    });
-  });
+  fetchers_.stop(
+      [this, done = std::move(done)]() mutable { context_.loop().post(std::move(done)); });
 }
 
 }  // namespace quokka

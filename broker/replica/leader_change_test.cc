@@ -167,13 +167,32 @@ TEST_F(LeaderChangeTest, RecordsWithoutAnAcknowledgementNeedNoCopy) {
   EXPECT_EQ(strays(), 0u);
 }
 
-TEST_F(LeaderChangeTest, AReplacedLeaderKeepsItsAcknowledgedRecordsOnceIfItIsStopped) {
+TEST_F(LeaderChangeTest, AcknowledgedRecordsAreKeptAfterRestarts) {
   ASSERT_FALSE(waits());
-  ASSERT_EQ(become(kTwo, 1, {kTwo}), ErrorCode::NONE);
-  for (const bool removes : {false, true}) {
-    ASSERT_EQ(table->stop(testing::kPartition, LeaderEpoch(2), removes), ErrorCode::NONE);
-    EXPECT_EQ(strays(), 1u);
-  }
+  ASSERT_FALSE(waits());
+  run();
+  restart(false);
+  directories->close();
+  restart(true);
+  ASSERT_EQ(strays(), 0u);
+  follow_leader_with(1);
+  EXPECT_EQ(strays(), 1u);
+}
+
+TEST_F(LeaderChangeTest, AcknowledgedRecordsAreKeptIfTheReplicaWasRemovedDuringACrash) {
+  ASSERT_FALSE(waits());
+  run();
+  restart(false);
+  ASSERT_EQ(table->stop(testing::kPartition, LeaderEpoch(2), true), ErrorCode::NONE);
+  EXPECT_EQ(strays(), 1u);
+}
+
+TEST_F(LeaderChangeTest, ACrashWithoutUnreplicatedAcknowledgementsNeedsNoCopy) {
+  ASSERT_TRUE(produce()->waits);
+  run();
+  restart(false);
+  follow_leader_with(0);
+  EXPECT_EQ(strays(), 0u);
 }
 
 TEST_F(LeaderChangeTest, ALeaderThatIsReassignedKeepsItsUnreplicatedAcknowledgedRecords) {

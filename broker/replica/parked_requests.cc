@@ -59,7 +59,8 @@ void ParkedRequests::end_holds(MonoTime now, Offset durable_end, ReleasedRequest
       held_.push_back(std::move(parked));
       continue;
     }
-    if (parked.is_for_producer) on_unreplicated_ack(parked.required);
+    if (parked.is_for_producer)
+      released.unreplicated_end = std::max(released.unreplicated_end, parked.required);
     if (parked.required > durable_end)
       insert(flushes_, std::move(parked));
     else

@@ -30,6 +30,7 @@ using AckCallback = Function<void(ErrorCode)>;
 struct ReleasedRequests {
   std::vector<std::pair<AckCallback, ErrorCode>> acks;
   std::vector<FetchWaiterPtr> wakes;
+  Offset unreplicated_end{0};  // the end of the acks=1 records whose hold has expired
 
   void notify();
 };
@@ -77,12 +78,6 @@ class ParkedRequests {
   size_t ack_count() const { return commits_.size() + held_.size() + flushes_.size(); }
   size_t fetch_count() const { return consumers_.size() + followers_.size(); }
 
-  // acks=1 has not waited for the replication of the records before `end`. If this replica becomes
-  // a follower, it must keep a copy of those that it truncates.
-  void on_unreplicated_ack(Offset end) { acknowledged_end_ = std::max(acknowledged_end_, end); }
-  void forget_acks_from(Offset offset) { acknowledged_end_ = std::min(acknowledged_end_, offset); }
-  Offset acknowledged_end() const { return acknowledged_end_; }
-
  private:
   struct Deletion {
     Offset target;  // of the low watermark
@@ -102,7 +97,6 @@ class ParkedRequests {
   std::vector<FetchWaiterPtr> consumers_;
   std::vector<FetchWaiterPtr> followers_;
   std::vector<Deletion> deletions_;
-  Offset acknowledged_end_{0};
 };
 
 }  // namespace quokka

@@ -391,8 +391,15 @@ void PartitionMonitor::await_ack(Append& append, Afterwards& after) {
     if (const auto until = held_acks_.hold_until(surroundings_.clock.now(), is_disk_suspected, leading()->has_enough_replicas()))
       return held_acks_.hold(take_ack(*until), after.end_holds_at);
   }
-  parked_.on_unreplicated_ack(required);
+  if (!is_committed) on_unreplicated_ack(required, after);
   if (is_unsynced(log) && log.local().recovery_point() < required) parked_.park_until_flushed(take_ack(append.terms.give_up));
+}
+
+void PartitionMonitor::on_unreplicated_ack(Offset end, Afterwards& after) {
+  UnreplicatedAcks& acks = log_->acks;
+  const LeaderEpoch epoch = log_->log->epochs().latest();
+  after.stores_record |= acks.epoch != epoch;
+  acks = {epoch, std::max(acks.end, end)};
 }
 
 bool PartitionMonitor::hold_acks(MonoTime until, AckCallback replicated) {
@@ -422,6 +429,7 @@ void PartitionMonitor::end_holds() {
     else
       after.end_holds_at = held_acks_.on_timer(surroundings_.clock.now(), log.files().health()->hangs(), leading() && leading()->has_enough_replicas(),
                                                durable_end, after.released);
+    if (after.released.unreplicated_end.value > 0) on_unreplicated_ack(after.released.unreplicated_end, after);
     const MonoTime now = surroundings_.clock.now();
     if (leading() && parked_.has_holds() && now < surroundings_.ack_hold.cut_hold_end())
       collect(leading()->on_tick(now, surroundings_.ack_hold.cut_lag_max()), after);
@@ -757,6 +765,7 @@ void PartitionMonitor::on_flushed() {
 
 void PartitionMonitor::perform(Afterwards after) {
   if (after.flush) surroundings_.directories.upkeep().flush_soon(log_);
+  if (after.stores_record) surroundings_.directories.upkeep().store_record_soon(log_);
   if (after.proposal) surroundings_.proposals.propose(shared_from_this(), *std::move(after.proposal));
   if (after.end_holds_at) {
     surroundings_.clock.post([&loop = surroundings_.clock, weak = weak_from_this(), at = *after.end_holds_at] {

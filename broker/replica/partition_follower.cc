@@ -415,7 +415,7 @@ Status PartitionFollower::follow_offsets(Offset leader_high_watermark, Offset le
   Log& log = *log_->log;
   following_->on_leaders_high_watermark(leader_high_watermark);
   matched_epoch_ = following_->leader_epoch();
-  parked_.forget_acks_from(Offset(0));  // The leader has all records of this log.
+  if (leader_high_watermark >= log_->acks.end) log_->acks = {};
   has_caught_up_ = log.log_end() >= leader_high_watermark;
   const Offset high_watermark = Follower::high_watermark(leader_high_watermark, log.log_end());
   if (high_watermark > log.high_watermark()) {
@@ -442,29 +442,6 @@ void PartitionFollower::apply_held_log_start() {
   (void)follow_log_start();
 }
 
-bool PartitionFollower::keep_acknowledged_tail() {
-  Offset from;
-  {
-    StateLock lock(*log_->mutex);
-    const Log& log = *log_->log;
-    from = log.high_watermark();
-    // After an outage of the whole ISR, a later truncation or removal sets the records aside.
-    if (from >= parked_.acknowledged_end() || follows_outage(outage_epoch_, log)) return true;
-  }
-  Status kept = refuse_if_hanging();
-  if (kept) {
-    const auto path = directories_.logs().set_aside(name_, StrayReason::acknowledged_tail, from);
-    if (!path) kept = path.error();
-  }
-  if (!kept) {
-    log_warn("Cannot copy the unreplicated acks=1 records of {}: {}", name_, kept.error().message);
-    return false;
-  }
-  StateLock lock(*log_->mutex);
-  parked_.forget_acks_from(from);
-  return true;
-}
-
 template <class Truncation>
 Status PartitionFollower::keep_committed(Truncation decide) {
   if (Status status = refuse_if_hanging(); !status) return status;
@@ -483,7 +460,7 @@ Status PartitionFollower::keep_committed(Truncation decide) {
       from = effects.truncate_fully_and_start_at ? local_log_start(log) : effects.truncate_to;
       reason = StrayReason::tail_after_restore;
     } else if (!from) {
-      from = acknowledged_records_cut(effects, log, parked_.acknowledged_end());
+      from = acknowledged_records_cut(effects, log, log_->acks.end);
       reason = StrayReason::acknowledged_tail;
     }
     if (!guard_on("H1 b") || !from || std::max(*from, local_log_start(log)) >= log.log_end())
@@ -531,7 +508,7 @@ Status PartitionFollower::truncate_without_copy(LeaderEpoch sent_under, Truncati
       status = log.truncation().truncate_to(*effects.truncate_to, now);
     }
     if (!status) return status;
-    parked_.forget_acks_from(log.log_end());
+    log_->acks.end = std::min(log_->acks.end, log.log_end());
   }
   return directories_.upkeep().finish_truncation(log_);
 }

@@ -97,10 +97,6 @@ class PartitionFollower {
   // Pool, periodically. Follows a log start offset that arrived during the deletion hold, because a
   // fetch session does not repeat it for an idle partition.
   void apply_held_log_start() EXCLUDES(*log_->mutex);
-  // Pool, when the replica or the broker stops. A leader that has not compared its log with its
-  // successor's sets its uncommitted acks=1 records aside, because a restart would forget the acks.
-  // Returns false if that copy fails.
-  bool keep_acknowledged_tail() EXCLUDES(*log_->mutex);
 
   // --- Pool threads only: these methods truncate and wait for the fsync.
   // Truncates the log before the first batch, then appends. If the truncation leaves a gap, nothing

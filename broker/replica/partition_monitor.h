@@ -48,6 +48,7 @@ class PartitionMonitor final : public Partition,
     std::optional<IsrProposal> proposal;
     ReleasedRequests released;
     bool flush = false;
+    bool stores_record = false;
     std::optional<MonoTime> end_holds_at;
   };
 
@@ -132,6 +133,7 @@ class PartitionMonitor final : public Partition,
   Result<Appended> add(Append& append, WallTime now, AppendRun& run) REQUIRES(*log_->mutex);
   // Parks the callback of an appended batch, unless it can be acknowledged at once.
   void await_ack(Append& append, Afterwards& after) REQUIRES(*log_->mutex);
+  void on_unreplicated_ack(Offset end, Afterwards& after) REQUIRES(*log_->mutex);
   // Runs when a timer of HeldAcks expires.
   void end_holds() EXCLUDES(*log_->mutex);
   Result<std::optional<Offset>> check_sender(const Append& append) REQUIRES(*log_->mutex);

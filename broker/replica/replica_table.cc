@@ -36,6 +36,19 @@ std::optional<StrayReason> reason_to_keep(const PartitionLogPtr& log, std::optio
   return outage || is_needed ? std::optional(StrayReason::removed_after_outage) : std::nullopt;
 }
 
+// Sets the uncommitted acks=1 records of a log aside, because the partition may lack them. Returns false if that fails.
+bool copy_acknowledged_tail(LogTable& logs, const TopicPartition& name) {
+  const PartitionLogPtr log = logs.find(name);
+  if (!log) return true;
+  Offset from;
+  {
+    StateLock lock(*log->mutex);
+    from = log->log->high_watermark();
+    if (from >= log->acks.end) return true;
+  }
+  return logs.set_aside(name, StrayReason::acknowledged_tail, from).ok();
+}
+
 // Makes room for another topic of the same name. After a restore of ZooKeeper, the log may belong to the newer of the two topics.
 Status set_aside_other_topic(LogDirectories& directories, const TopicPartition& name) {
   const std::optional<StrayReason> reason = reason_to_keep(directories.logs().find(name), std::nullopt, directories.deletion_hold());
@@ -476,7 +489,7 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     if (remove_log && (!may_be_on_failed_disk || leader_epoch != kEpochDuringDelete || outage_while_away)) erase(name);
     if (!remove_log || may_be_on_failed_disk) return ErrorCode::KAFKA_STORAGE_ERROR;
   }
-  bool is_adding = false, has_only_copy = false;
+  bool is_adding = false;
   if (const PartitionPtr partition = find(name.topic, name.partition)) {
     is_adding = partition->standing(surroundings_.self).is_adding;
     const bool unconditional = guard_on("H27 b") && (leader_epoch == kEpochDuringDelete || leader_epoch.value == -1);
@@ -489,9 +502,7 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
     // A replica that is removed without its topic: others have the partition, and clients find them. A topic whose znode somebody removed goes as
     // well, but its log stays: the znode may have been removed by mistake.
     const bool topic_goes = leader_epoch == kEpochDuringDelete || (remove_log && unconditional);
-    const bool is_replaced = !topic_goes && (remove_log || !partition->state().is_leader);
     partition->control().stop(topic_goes ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NOT_LEADER_OR_FOLLOWER);
-    has_only_copy = is_replaced && !partition->follower().keep_acknowledged_tail();
     if (remove_log || topic_goes) erase(name);
   }
   if (!remove_log) return ErrorCode::NONE;
@@ -500,10 +511,10 @@ ErrorCode ReplicaTable::stop(const TopicPartition& name, LeaderEpoch leader_epoc
   const bool is_current = state && state->leader_epoch >= leader_epoch && (state->leader == kNoLeader || !state->isr.empty());
   const bool has_state = leader_epoch.value >= 0 && state && (is_adding || is_current);
   Removal removal{outage_while_away, has_state && is_still_needed(*state, surroundings_.self, config_of_(name.topic)->min_insync_replicas)};
-  removal.is_needed |= has_only_copy;
   // A repeated request finds no role, and so knows less than the first one.
   if (const auto first = postponed_removals_.find(name); first != postponed_removals_.end())
     removal = {std::max(removal.outage_while_away, first->second.outage_while_away), removal.is_needed || first->second.is_needed};
+  removal.topic_stays = true;
   const bool is_topic_deleted = leader_epoch.value < 0;
   return remove_stopped_log(name, is_topic_deleted ? Removal() : removal);
 }
@@ -518,7 +529,8 @@ ErrorCode ReplicaTable::remove_stopped_log(const TopicPartition& name, const Rem
   surroundings_.directories.logs().give_up_future(name);
   if (!surroundings_.directories.logs().find(name) && !surroundings_.directories.logs().is_offline(name)) return ErrorCode::NONE;
   LogTable& logs = surroundings_.directories.logs();
-  const std::optional<StrayReason> reason = reason_to_keep(logs.find(name), removal.outage_while_away, surroundings_.directories.deletion_hold(), removal.is_needed);
+  std::optional<StrayReason> reason = reason_to_keep(logs.find(name), removal.outage_while_away, surroundings_.directories.deletion_hold(), removal.is_needed);
+  if (!reason && removal.topic_stays && !copy_acknowledged_tail(logs, name)) reason = StrayReason::acknowledged_tail;
   return reason ? logs.set_aside(name, *reason).code() : logs.remove(name).code();
 }
 

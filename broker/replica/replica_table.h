@@ -117,6 +117,7 @@ class ReplicaTable {
   struct Removal {
     std::optional<LeaderEpoch> outage_while_away;
     bool is_needed = false;
+    bool topic_stays = false;
   };
   ErrorCode remove_stopped_log(const TopicPartition& name, const Removal& removal);
   struct Hash {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 
 #include "integration-tests/clients/cluster_znodes.h"
@@ -143,23 +144,21 @@ TEST_F(UnreachableLeaderTest, AControlledShutdownEndsWaitingWritesWithoutLeaderA
   producer.flush_all_delivered();
 }
 
-TEST(StoppedLeaderTest, KeepsTheAcknowledgedRecordsThatItsFollowersLack) {
-  LocalCluster cluster({.keys = {{"quokka.failover.silence.ms", "-1"},
-                                 {"controlled.shutdown.enable", "false"},
-                                 {"replica.lag.time.max.ms", "120000"}},
-                        .session_timeout_ms = 120'000});
-  KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("t", 1, 3);
-  const int leader =
-      ClusterZnodes(cluster.zookeeper_connect()).partition_state("t", 0)->leader.value;
-  KafkaProducer producer(cluster.address(leader), {{"acks", "1"}});
-  producer.send("t", 0, "before");
+TEST_F(UnreachableLeaderTest, AKilledLeaderKeepsTheAcknowledgedRecordsThatItsFollowersLack) {
+  const int victim = other_than(znodes_.controller());
+  expect_writes_through(victim);
+  relays_.at(victim).relay.reset();
+  KafkaProducer producer(cluster_.bootstrap(), {{"acks", "1"}});
+  producer.send("t", partition_led_by(victim), "only here");
   producer.flush_all_delivered();
-  for (const int id : {1, 2, 3})
-    if (id != leader) cluster.kill_broker(id);
-  producer.send("t", 0, "only here");
-  producer.flush_all_delivered();
-  EXPECT_EQ(cluster.stop_broker(leader), 0);
-  EXPECT_THAT(cluster.broker(leader).output(), HasSubstr("its acks=1 records were replicated"));
+  ASSERT_TRUE(eventually(kPatienceMs, [&] {
+    std::ifstream table(cluster_.data_directory(victim) + "/quokka-replicas");
+    return std::string(std::istreambuf_iterator<char>(table), {}).find("\nreplica t ") !=
+           std::string::npos;
+  }));
+  cluster_.kill_broker(victim);
+  cluster_.start_broker(victim);
+  EXPECT_TRUE(logs(victim, "its acks=1 records were replicated"));
 }
 
 TEST_F(FastFailoverTest, AnUnreachableControllerLearnsFromZookeeperThatItLeadsNoMore) {

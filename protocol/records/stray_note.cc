@@ -26,8 +26,7 @@ constexpr std::array<StrayReasonText, 10> kStrayReasons{{
     {"tail-after-restore",
      "the leader lacked these records while ZooKeeper may have been restored"},
     {"mirror-diverged", "the source of the mirror lacked these records"},
-    {"acknowledged-tail",
-     "the leader was replaced or stopped before its acks=1 records were replicated"},
+    {"acknowledged-tail", "the leader was replaced before its acks=1 records were replicated"},
 }};
 
 }  // namespace
