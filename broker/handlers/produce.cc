@@ -30,6 +30,7 @@
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/client_traits.h"
+#include "broker/request/producer_connections.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/txn/transaction_verifier.h"
 #include "coord/view/cluster_view.h"
@@ -49,6 +50,7 @@ struct Parts {
   Traffic& traffic;
   ScratchPool& scratches;
   TransactionVerifier& verifier;
+  ProducerConnections& connections;
   const Access access;
 };
 
@@ -268,6 +270,7 @@ std::vector<size_t> Produce::begin_verification(const ClusterView& view) {
     if (outcome.error != ErrorCode::NONE || !outcome.records) continue;
     const auto batch = BatchCursor(*outcome.records).next();
     if (!batch || !batch->is_v2() || !batch->is_transactional() || !batch->has_producer_id()) continue;
+    if (sender_of(*call_).may_be_kafkajs) parts_.connections.on_batch({batch->producer_id(), batch->producer_epoch()}, *call_);
     const PartitionPtr partition = parts_.replicas.find(outcome.topic, outcome.partition);
     outcome.was_not_leader = !partition || view.partition(outcome.topic, outcome.partition) == nullptr;
     if (outcome.was_not_leader) continue;
@@ -561,8 +564,8 @@ void Produce::send(ProduceResponse& response) {
 }
 
 void handle(CallPtr call, Decoded<ProduceRequest> decoded, ReplicaTable& replicas, ViewHolder& view, Traffic& traffic, ScratchPool& scratches,
-            TransactionVerifier& verifier, Access& access) {
-  const Parts parts{replicas, view, traffic, scratches, verifier, std::move(access)};
+            TransactionVerifier& verifier, ProducerConnections& connections, Access& access) {
+  const Parts parts{replicas, view, traffic, scratches, verifier, connections, std::move(access)};
   std::make_shared<Produce>(parts, std::move(call), std::move(decoded))->run();
 }
 

@@ -17,6 +17,7 @@
 #include "broker/replica/replica_table.h"
 #include "broker/request/gathering.h"
 #include "broker/request/partition_answers.h"
+#include "broker/request/producer_connections.h"
 #include "protocol/base/mutex.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/write_txn_markers.h"
@@ -31,6 +32,7 @@ struct Parts {
   const ConfigSnapshotPtr settings;
   ReplicaTable& replicas;
   GroupCoordinator& groups;
+  ProducerConnections& connections;
 };
 
 using MarkerResult = WriteTxnMarkersResponse::WritableTxnMarkerResult;
@@ -79,7 +81,7 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
       }
       ++index;
     }
-    const auto gathering = Gathering::begin(loop_, [self = shared_from_this()] { self->answer(); });
+    const auto gathering = Gathering::begin(loop_, [self = shared_from_this()] { self->close_connections(); });
     for (size_t i = 0; i < targets_.size(); ++i)
       write(targets_[i], gathering->expect<ErrorCode>([self = shared_from_this(), i](ErrorCode error) { self->targets_[i].error = error; }));
     gathering->all_are_asked();
@@ -110,6 +112,17 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     AppendQueue::in(call_->append_queue(), loop_).add(partition, std::move(append), once, 0);
   }
 
+  void close_connections() {
+    const auto gathering = Gathering::begin(loop_, [self = shared_from_this()] { self->answer(); });
+    std::optional<size_t> previous;
+    for (const Target& target : targets_) {
+      if (target.error != ErrorCode::NONE || std::exchange(previous, target.marker) == target.marker) continue;
+      const auto& marker = decoded_.request.markers[target.marker];
+      if (!marker.transaction_result) parts_.connections.on_abort_marker({marker.producer_id, marker.producer_epoch}, gathering->expect());
+    }
+    gathering->all_are_asked();
+  }
+
   // A producer has one entry, with the partitions of all its markers: who asks keeps the last entry of each. One without partitions has none.
   void answer() {
     if (std::ranges::count(targets_, kLateRequest, &Target::error) > 0) return call_->close(kRequestMayBeLate);
@@ -132,8 +145,8 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
 };
 
 void handle(CallPtr call, Decoded<WriteTxnMarkersRequest> decoded, const Configuration& configuration, ReplicaTable& replicas,
-            GroupCoordinator& groups, const Access& access) {
-  const Parts parts{configuration.get(), replicas, groups};
+            GroupCoordinator& groups, ProducerConnections& connections, const Access& access) {
+  const Parts parts{configuration.get(), replicas, groups, connections};
   // kafka-transactions.sh ends what hangs with this request, as whoever may alter the cluster.
   const bool is_allowed = access.has_shortcut() || access.allows_cluster();
   std::make_shared<MarkersWriting>(parts, std::move(call), std::move(decoded), is_allowed)->run();

@@ -34,6 +34,12 @@ void ConnectionCall::on_departure(Function<void(Departure)> told) {
     Exchange::tell(exchange_, Departure::closed);
 }
 
+Task ConnectionCall::connection_closer() {
+  return [weak = exchange_->connection] {
+    if (const auto connection = weak.lock()) connection->drain();
+  };
+}
+
 bool ConnectionCall::has_peer_closed() const {
   const auto connection = exchange_->connection.lock();
   return !connection || connection->has_peer_closed();

@@ -35,6 +35,7 @@ class ConnectionCall final : public Call {
   std::shared_ptr<AppendQueue>& append_queue() override { return exchange_->context->lane.append_queue; }
   std::shared_ptr<FetchMemory>& fetch_memory() override { return exchange_->context->fetch_memory; }
   std::weak_ptr<const void> connection() override { return exchange_->context; }
+  Task connection_closer() override;
   void on_work_done(Duration took) override {
     exchange_->times.handled = exchange_->loop->now();
     Call::on_work_done(took);

@@ -151,7 +151,8 @@ CoordinatorSubsystem::CoordinatorSubsystem(NodeContext& context)
       verifier_(verifier_settings(context),
                 {context.loop(), context.services().get<PeerRouter>().inter_broker(),
                  context.view(), transactions_}) {
-  context.services().provide(groups_, transactions_, verifier_, producer_ids_);
+  context.services().provide(groups_, transactions_, verifier_, producer_ids_,
+                             producer_connections_);
 }
 
 // Errors do not end the start. A partition count that cannot be read now is read on first use, and

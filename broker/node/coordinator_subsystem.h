@@ -9,6 +9,7 @@
 #include "broker/journal/shard_loop.h"
 #include "broker/node/group_metrics.h"
 #include "broker/queues/end_offset_reader.h"
+#include "broker/request/producer_connections.h"
 #include "broker/subsystem/node_context.h"
 #include "broker/txn/transaction_coordinator.h"
 #include "broker/txn/transaction_verifier.h"
@@ -50,6 +51,7 @@ class CoordinatorSubsystem final : public Subsystem {
   MarkerSender marker_sender_;
   TransactionCoordinator transactions_;
   TransactionVerifier verifier_;
+  ProducerConnections producer_connections_;
   TickInterval group_count_{Duration::seconds(10)};
 };
 

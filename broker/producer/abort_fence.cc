@@ -26,6 +26,11 @@ void AbortFence::inherit(const ProducerEntry& stored, MonoTime since) {
 ErrorCode AbortFence::admit_batch(const ProducerEntry& stored, const Sender& sender,
                                   const ProducerBatch& batch) {
   if (!stored.sequences->follows_abort) return ErrorCode::NONE;
+  // KafkaJS omits its abort if the first call of a transaction fails, so a suspect could be
+  // committed without any later batch. Its abort follows all earlier batches of the same
+  // connection.
+  if (sender.may_be_kafkajs && std::max(sender.connected_at, sender.aborted_at) < aborted_at_)
+    return kLateRequest;
   const bool is_next = batch.base_sequence == sequence_add(stored.last_sequence, 1);
   // The log appends only the next batch, so the rejection of another one would prove nothing.
   if (sender.library == ClientLibrary::java)

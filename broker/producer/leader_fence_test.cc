@@ -166,9 +166,19 @@ TEST_F(LeaderFenceTest, A10LibrdkafkaKeepsItsConnectionToANewLeaderIfItRetries) 
   EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
 }
 
-TEST_F(LeaderFenceTest, A10KafkajsMayStartAgainOnTheSameConnection) {
-  const Sender kafkajs = connect_kafkajs();
+TEST_F(LeaderFenceTest, A10KafkajsSendsBatchesOnANewConnectionAfterAnAbort) {
+  Sender old = connect_kafkajs();
   abort(connect());
+  old.aborted_at = tick();
+  abort(connect());
+  EXPECT_EQ(produce(old, 0), kLateRequest);
+  EXPECT_EQ(produce(connect_kafkajs(), 0), ErrorCode::NONE);
+}
+
+TEST_F(LeaderFenceTest, A10KafkajsMayStartAgainOnTheSameConnection) {
+  Sender kafkajs = connect_kafkajs();
+  abort(connect());
+  kafkajs.aborted_at = tick();
   for (const int32_t sequence : {0, 1}) ASSERT_EQ(produce(kafkajs, sequence), ErrorCode::NONE);
   EXPECT_EQ(produce(kafkajs, 0), ErrorCode::UNKNOWN_PRODUCER_ID);
 }

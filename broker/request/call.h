@@ -33,6 +33,7 @@ struct Peer {
   // LateRequests keeps the arrival of the last request, and the latest pause between two requests.
   MonoTime last_request_at{}, pause_began{}, pause_ended{};
   MonoTime awaits_close_until{};  // The possibly late requests after that pause share this deadline.
+  MonoTime aborted_at{};  // when a KafkaJS producer last got the response to an abort on this connection
 };
 
 // The body of a response (no header), with the files that fill its holes, one slice a hole in order.
@@ -85,6 +86,10 @@ class Call {
   virtual std::shared_ptr<FetchMemory>& fetch_memory() = 0;
   // The pointer expires when the connection has closed and its last call has ended. Any thread may check it.
   virtual std::weak_ptr<const void> connection() = 0;
+  // Returns a task that closes the connection, and does not keep it alive. Run it on the connection's loop.
+  virtual Task connection_closer() {
+    return [] {};
+  }
 
   // Appends end after the handler has returned. The handler then reports the time that they took, which counts as local time and goes to the callback
   // that set_work_account() was given. The connection's own loop only.

@@ -61,7 +61,8 @@ inline Sender sender_of(Call& call) {
   const bool may_be_kafkajs = peer.software_name.empty() &&
                               call.version() == (is_produce ? 7 : 1) &&
                               call.client_id() != "sarama";
-  return {peer.connected_at, is_produce || !may_be_kafkajs, library_of(peer), may_be_kafkajs};
+  return {peer.connected_at, is_produce || !may_be_kafkajs, library_of(peer), may_be_kafkajs,
+          peer.aborted_at};
 }
 
 }  // namespace quokka

@@ -34,6 +34,7 @@ class Loop;
 class PartitionRates;
 class PeerRouter;
 class Pool;
+class ProducerConnections;
 class ProducerIds;
 class QueueInspector;
 class Refusals;
@@ -126,7 +127,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      LeaderEpochRequester, HeartbeatResponder, PeerRouter, ReplicaFetchers,
                                      // coordinators
                                      GroupCoordinator, TransactionCoordinator, TransactionVerifier,
-                                     ProducerIds,
+                                     ProducerIds, ProducerConnections,
                                      // tiered storage
                                      const TieringStatus, const TieringGate, const StoreAccessTracker,
                                      // requests

@@ -12,6 +12,7 @@ namespace {
 
 constexpr Duration kRetryPause = Duration::millis(100);
 constexpr Duration kAdditionHoldMax = Duration::millis(100);
+constexpr Duration kAbortHoldMax = Duration::seconds(2);
 
 // Of an answer that waited for the high watermark.
 ErrorCode wait_error(ErrorCode error) {
@@ -83,7 +84,25 @@ void TransactionShard::release_held(const std::string& id) {
 
 void TransactionShard::end(const EndTransaction& end, Done done) {
   if (!admit(end.id, end.producer, end.sender)) return done({kLateRequest, {}});
+  if (!end.commit && end.sender.may_be_kafkajs) done = after_markers(end.id, std::move(done));
   perform(core_.on_end(keep(std::move(done)), end, now()), false);
+}
+
+// The leaders close the client's connections when they write the markers (ProducerConnections), so it must not use them until then.
+TransactionShard::Done TransactionShard::after_markers(const std::string& id, Done done) {
+  return [this, id, done = std::move(done)](TransactionAnswer answer) mutable {
+    if (answer.error != ErrorCode::NONE || !core_.is_busy(id)) return done(answer);
+    release_abort(id);
+    const uint64_t number = next_request_++;
+    held_aborts_[id] = {number, std::move(done)};
+    scope_.call_after(kAbortHoldMax, [this, id, number] {
+      if (const auto found = held_aborts_.find(id); found != held_aborts_.end() && found->second.first == number) release_abort(id);
+    });
+  };
+}
+
+void TransactionShard::release_abort(const std::string& id) {
+  if (const auto node = held_aborts_.extract(id)) node.mapped().second({});
 }
 
 void TransactionShard::verify(const Verification& asked, Function<void(std::vector<ErrorCode>)> done) {
@@ -158,7 +177,9 @@ void TransactionShard::append(const TransactionWrite& write) {
   for (const StoredTransaction& stored : write.records) entries.push_back(encode_transaction_record(stored));
   journal_.append(entries, {}, [this, number = write.number, id = write.records.front().id](ErrorCode error) {
     on_outcome(number, error);
-    if (!core_.is_busy(id)) release_held(id);
+    if (core_.is_busy(id)) return;
+    release_abort(id);
+    release_held(id);
   });
 }
 

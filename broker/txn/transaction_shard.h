@@ -57,6 +57,8 @@ class TransactionShard final : public JournalState {
   TransactionTime now() const { return {loop_.now(), loop_.wall_now()}; }
   bool admit(const std::string& id, TransactionalProducer producer, Sender sender);
   TransactionRequestId keep(Done done);
+  Done after_markers(const std::string& id, Done done);
+  void release_abort(const std::string& id);
   void release_held(const std::string& id);
   // `settled`: the answers are about what is known to be committed.
   void perform(TransactionEffects effects, bool settled);
@@ -76,6 +78,7 @@ class TransactionShard final : public JournalState {
   TransactionRequestId next_request_ = 1;
   std::map<TransactionRequestId, Done> waiting_;
   std::map<std::string, HeldAddition> held_;  // by transactional id
+  std::map<std::string, std::pair<TransactionRequestId, Done>> held_aborts_;
   Scope scope_{loop_};
   Scope::Timer retry_{scope_};
 };

@@ -86,6 +86,21 @@ TEST_F(TransactionShardTest, A10AHeldRequestIsRejectedAfterItsRetry) {
   EXPECT_EQ(responses_, (Errors{ErrorCode::CONCURRENT_TRANSACTIONS, kLateRequest}));
 }
 
+TEST_F(TransactionShardTest, AnAbortOfKafkajsWaitsUntilItIsComplete) {
+  sender_.may_be_kafkajs = true;
+  for (const bool completes : {true, false}) {
+    replicate();
+    shard_.add_partitions("id", producer_, {}, sender_, [](TransactionAnswer) {});
+    replicate();
+    shard_.end({"id", producer_, false, sender_}, record());
+    log_->commit_all();
+    testing::run_all(pool_, loop_);
+    EXPECT_EQ(responses_, Errors());
+    completes ? replicate() : loop_.advance(Duration::seconds(2));
+    EXPECT_EQ(std::exchange(responses_, {}), Errors{ErrorCode::NONE});
+  }
+}
+
 TEST_F(TransactionShardTest, AHeldRequestLearnsThatTheCoordinatorHasMoved) {
   add(sender_);
   shard_.journal().resign(LeaderEpoch(1));

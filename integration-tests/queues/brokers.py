@@ -43,6 +43,7 @@ class Brokers:
         self.admin_ports = dict(enumerate(ports[count:], 1))
         self.bootstrap = ",".join(f"127.0.0.1:{port}" for port in self.ports.values())
         self.running: dict[str, subprocess.Popen[bytes]] = {}
+        self.overrides: dict[int, dict[str, object]] = {}
 
     def spawn(self, name: str, command: list[str], config: dict[str, object]) -> None:
         file = self.directory / f"{name}.properties"
@@ -80,6 +81,7 @@ class Brokers:
             "quokka.admin.port": self.admin_ports[broker],
             "default.replication.factor": 3,
             **self.config,
+            **self.overrides.get(broker, {}),
         }
         self.spawn(f"broker-{broker}", [str(self.programs / "quokka-broker")], config)
         wait_until(lambda: self.is_ready(broker), f"broker {broker}")

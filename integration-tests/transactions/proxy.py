@@ -6,7 +6,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import suppress
 
-from brokers import PATIENCE_S
+from brokers import PATIENCE_S, wait_until
 
 
 def read_frames(source: socket.socket) -> Iterator[bytes]:
@@ -66,16 +66,20 @@ class Proxy:
         self.stalls: dict[str, Stall] = {}
         # The responses that `deliver` waits for, by connection and correlation id.
         self.awaited: dict[tuple[socket.socket, bytes], threading.Event] = {}
+        self.closed: set[socket.socket] = set()
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
 
     def deliver(self, stall: Stall) -> None:
-        """Sends the requests of a stall that was removed from `stalls`, and awaits the response."""
+        """Sends the requests of a stall that was removed from `stalls`, until they are handled."""
         assert stall.upstream, "No request was stalled"
         handled = self.awaited[stall.upstream, stall.requests[-1][8:12]] = threading.Event()
-        stall.upstream.sendall(b"".join(stall.requests))
-        assert handled.wait(PATIENCE_S), "The broker does not respond to the stalled requests"
+        with suppress(OSError):
+            stall.upstream.sendall(b"".join(stall.requests))
+        wait_until(
+            lambda: handled.is_set() or stall.upstream in self.closed, "a response or a close"
+        )
 
     def accept(self) -> None:
         while True:
@@ -118,6 +122,7 @@ class Proxy:
                 hold.handled.set()
             with suppress(OSError):
                 client.sendall(response)
+        self.closed.add(upstream)
         if hold := self.hold_of(upstream):
             hold.handled.set()
         with suppress(OSError):

@@ -42,19 +42,22 @@ SINGLE_BROKER_CONFIG = {
     "transaction.state.log.replication.factor": 1,
     "transaction.state.log.min.isr": 1,
 }
+TWO_BROKER_CONFIG = SINGLE_BROKER_CONFIG | {"transaction.state.log.num.partitions": 1}
 FAILOVER_CONFIG = {"min.insync.replicas": 2, "quokka.failover.silence.ms": 3000}
 
 
 class Setup:
-    """A cluster and a driver, which `stack` stops. A single broker stands behind a proxy."""
+    """A cluster and a driver, which `stack` stops. Up to two brokers stand behind proxies."""
 
     def __init__(self, stack: ExitStack, brokers: Brokers, command: list[str]) -> None:
         self.brokers = brokers
         self.bootstrap, timeout_ms = f"127.0.0.1:{brokers.ports[1]}", FAILOVER_REQUEST_TIMEOUT_MS
-        if len(brokers.ports) == 1:
-            self.proxy = Proxy(brokers.ports[1])
+        if len(brokers.ports) < 3:
+            self.proxies = {broker: Proxy(port) for broker, port in brokers.ports.items()}
+            for broker, proxy in self.proxies.items():
+                brokers.overrides[broker] = {"advertised.listeners": f"PLAINTEXT://{proxy.address}"}
+            self.proxy = self.proxies[1]
             self.bootstrap, timeout_ms = self.proxy.address, REQUEST_TIMEOUT_MS
-            brokers.config["advertised.listeners"] = f"PLAINTEXT://{self.bootstrap}"
         stack.callback(brokers.stop)
         brokers.start()
         command = [*command, self.bootstrap, str(timeout_ms)]
@@ -164,38 +167,45 @@ def test_stalled_offsets(scenario: Scenario) -> None:
     scenario.end("commit", 3)
 
 
-def abort_stalled_send(scenario: Scenario, api: str, number: int) -> Stall:
-    stalls = scenario.setup.proxy.stalls
-    stalls[scenario.name] = Stall(HELD_APIS[api])
+def abort_stalled_send(scenario: Scenario, proxy: Proxy, api: str, number: int) -> Stall:
+    proxy.stalls[scenario.name] = Stall(HELD_APIS[api])
     scenario.run("begin")
     scenario.expect_error("send", number, "timed out")
     scenario.end("abort", number)
-    return stalls.pop(scenario.name)
+    return proxy.stalls.pop(scenario.name)
 
 
-def test_omitted_abort(scenario: Scenario, arrival: str) -> None:
-    """A new producer does not commit a late batch after KafkaJS has omitted an abort.
+def test_omitted_abort(scenario: Scenario, has_produced: bool) -> None:
+    """KafkaJS sends no abort for transaction 3, so its late AddPartitionsToTxn joins transaction 4.
 
-    The late AddPartitionsToTxn of transaction 3 admits the late batch of transaction 2. Both
-    arrive before or during transaction 4, with which the old producer would commit record 2.
+    That must not admit the late batch of transaction 2.
     """
     scenario.check_offset()
-    scenario.run("init-one-retry")
-    scenario.transact("commit", 1)
-    batches = abort_stalled_send(scenario, "Produce", 2)
-    additions = abort_stalled_send(scenario, "AddPartitionsToTxn", 3)
-    scenario.producer = f"{scenario.name}/2"
-    scenario.run("init")
+    scenario.run("init-one-retry begin abort")
+    if has_produced:
+        scenario.transact("commit", 1)
+    setup = scenario.setup
+    state = setup.admin.list_topics(timeout=PATIENCE_S).topics["__transaction_state"]
+    coordinator = setup.proxies[state.partitions[0].leader]
+    leader = next(proxy for proxy in setup.proxies.values() if proxy is not coordinator)
+    batches = abort_stalled_send(scenario, leader, "Produce", 2)
+    additions = abort_stalled_send(scenario, coordinator, "AddPartitionsToTxn", 3)
+    coordinator.deliver(additions)
+    leader.deliver(batches)
     # Transaction 4 has no records, because their sequence numbers would reveal the late batch.
-    if arrival == "during":
-        scenario.run("begin offsets", 4)
-    scenario.setup.proxy.deliver(additions)
-    scenario.setup.proxy.deliver(batches)
-    if arrival == "before":
-        scenario.run("begin offsets", 4)
-    scenario.run("commit")
+    scenario.run("begin offsets commit", 4)
     scenario.check_records()
     scenario.transact("commit", 5)
+
+
+def test_no_retry_after_abort(scenario: Scenario) -> None:
+    """KafkaJS can omit records when it retries a send, so an abort must not cause a retry."""
+    scenario.start()
+    for number in range(1, 100, 2):
+        scenario.run("begin send abort begin send-once abort", number)
+        scenario.run("begin send-once commit", number + 1)
+        scenario.committed.append(number + 1)
+    scenario.check_records()
 
 
 def test_reused_sequence(scenario: Scenario) -> None:
@@ -299,14 +309,20 @@ Tests = dict[str, Callable[[Scenario], None]]
 def list_tests(client: str, broker_count: int) -> Tests:
     if broker_count == 3:
         return {f"{client}.failover": test_failover} if client.startswith("java") else {}
+    if broker_count == 2:
+        if client != "kafkajs":
+            return {"aiokafka.two-brokers": test_outcomes} if client == "aiokafka" else {}
+        return {
+            "kafkajs.omitted-abort.first": partial(test_omitted_abort, has_produced=False),
+            "kafkajs.omitted-abort.later": partial(test_omitted_abort, has_produced=True),
+            "kafkajs.no-retry-after-abort": test_no_retry_after_abort,
+        }
     tests: Tests = {f"{client}.outcomes": test_outcomes, f"{client}.fencing": test_fencing}
     if client.startswith("java"):
         tests[f"{client}.resumed-commit"] = test_resumed_commit
     if client == "kafkajs":
         tests["kafkajs.stalled-offsets"] = test_stalled_offsets
         tests["kafkajs.reused-sequence"] = test_reused_sequence
-        for arrival in ("before", "during"):
-            tests[f"kafkajs.omitted-abort.{arrival}"] = partial(test_omitted_abort, arrival=arrival)
     if client in ("librdkafka", "java39", "java44", "franz-go"):
         tests[f"{client}.offsets-after-abort"] = test_offsets_after_abort
         orders = ("commit-abort", "abort-commit")
@@ -323,7 +339,7 @@ def run_concurrently(tests: Tests, brokers: Brokers, command: list[str]) -> list
         print(f"{name} failed: {failure}" if failure else f"{name} passed", flush=True)
         return not failure
 
-    replicas = [[1], [1]] if len(brokers.ports) == 1 else [[2, 3, 1]]
+    replicas = [[1], [len(brokers.ports)]] if len(brokers.ports) < 3 else [[2, 3, 1]]
     with ThreadPoolExecutor(len(tests)) as pool, ExitStack() as stack:
         setup = Setup(stack, brokers, command)
         results = {
@@ -339,7 +355,7 @@ def main() -> int:
     parser.add_argument("tests", nargs="*", default=[""])
     options = parser.parse_args()
     verdicts: list[bool] = []
-    for count, config in ((1, SINGLE_BROKER_CONFIG), (3, FAILOVER_CONFIG)):
+    for count, config in ((1, SINGLE_BROKER_CONFIG), (2, TWO_BROKER_CONFIG), (3, FAILOVER_CONFIG)):
         for client, command in driver_commands(options.clients).items():
             tests = list_tests(client, count)
             tests = {name: tests[name] for name in tests for part in options.tests if part in name}

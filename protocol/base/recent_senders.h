@@ -32,6 +32,13 @@ class RecentSenders {
     return known ? newer_.insert(std::move(known)).position->second : newer_[key];
   }
 
+  // Removes the value, and returns it or a default one.
+  Value take(const Key& key) {
+    for (auto* values : {&newer_, &older_})
+      if (auto found = values->extract(key)) return std::move(found.mapped());
+    return Value();
+  }
+
  private:
   std::map<Key, Value> newer_, older_;
   MonoTime newer_since_{};

@@ -26,6 +26,7 @@ struct Sender {
   bool retries = false;
   ClientLibrary library = ClientLibrary::other;
   bool may_be_kafkajs = false;  // It sends no name, so its library is `other`.
+  MonoTime aborted_at{};        // see Peer
 
   // These clients give the sequence numbers of a failed batch to other records, even if it was
   // stored.

@@ -29,6 +29,7 @@
 #include "broker/replica/replica_control.h"
 #include "broker/replica/replica_table.h"
 #include "broker/replica/testing/fake_restore_guard.h"
+#include "broker/request/producer_connections.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/request/testing/call_for_test.h"
 #include "broker/replica/partition_rates.h"
@@ -169,7 +170,7 @@ struct BrokerForTest {
     services->provide(*authorizer, *rules, *token_store, quotas);
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
     services->provide(*shares, *share_states, *share_delivery);
-    services->provide(*groups, *transactions, *verifier, *producer_ids);
+    services->provide(*groups, *transactions, *verifier, *producer_ids, producer_connections);
     services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
     services->provide(balancer, links, partition_rates, tiering, tiering_gate, store_access);
     tiering_gate.on_registrations({});
@@ -247,6 +248,7 @@ struct BrokerForTest {
   std::unique_ptr<MarkerSender> marker_sender;
   std::unique_ptr<TransactionCoordinator> transactions;
   std::unique_ptr<TransactionVerifier> verifier;
+  ProducerConnections producer_connections;
   std::unique_ptr<ConfigStore> configs;
   BrokerIdentity identity{node.id_, "cluster-id"};
   FinalizedFeatures features{features_epoch};

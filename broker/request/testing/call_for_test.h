@@ -75,6 +75,9 @@ class CallForTest final : public Call {
   std::shared_ptr<AppendQueue>& append_queue() override { return outcome_->connection->append_queue; }
   std::shared_ptr<FetchMemory>& fetch_memory() override { return outcome_->connection->fetch_memory; }
   std::weak_ptr<const void> connection() override { return outcome_->connection; }
+  Task connection_closer() override {
+    return [outcome = outcome_] { outcome->closed = "closed later"; };
+  }
   bool has_peer_closed() const override { return outcome_->has_peer_closed; }
   void hold_next() override { outcome_->holds_next = true; }
   void throttle(Duration time) override { outcome_->throttled = std::max(outcome_->throttled, time); }

@@ -3,6 +3,7 @@ const { Kafka } = require("kafkajs");
 
 const producers = {};
 const transactions = {};
+const partitioned = {}; // Each attempt of a send partitions its two messages again.
 console.info = console.log = console.error; // Standard output is reserved for responses.
 
 async function run(key, command, number) {
@@ -11,8 +12,15 @@ async function run(key, command, number) {
   const config = { clientId: name, brokers: [process.argv[3]], requestTimeout };
   switch (command) {
     case "init": // KafkaJS gets its producer id with the first transaction.
-      producers[key] = new Kafka(config)
-        .producer({ transactionalId: name, idempotent: true, maxInFlightRequests: 1 });
+      producers[key] = new Kafka(config).producer({
+        transactionalId: name,
+        idempotent: true,
+        maxInFlightRequests: 1,
+        createPartitioner: () => ({ message }) => {
+          partitioned[key]++;
+          return message.partition;
+        },
+      });
       return producers[key].connect();
     case "init-one-retry":
       producers[key] = new Kafka(config)
@@ -29,6 +37,11 @@ async function run(key, command, number) {
         topic: name,
         messages: [0, 1].map((partition) => ({ partition, value: number })),
       });
+    case "send-once":
+      partitioned[key] = 0;
+      await run(key, "send", number);
+      if (partitioned[key] !== 2) throw new Error("The send was retried");
+      return;
     case "offsets":
       return transactions[key].sendOffsets({
         consumerGroupId: name,
