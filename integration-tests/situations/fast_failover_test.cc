@@ -157,6 +157,7 @@ TEST_F(UnreachableLeaderTest, AKilledLeaderKeepsTheAcknowledgedRecordsThatItsFol
            std::string::npos;
   }));
   cluster_.kill_broker(victim);
+  open_relay(victim);
   cluster_.start_broker(victim);
   EXPECT_TRUE(logs(victim, "its acks=1 records were replicated"));
 }
