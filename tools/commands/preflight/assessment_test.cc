@@ -389,6 +389,14 @@ TEST_F(PreflightTest, AnotherUserGetsTheDirectoriesWhileTheBrokerIsStopped) {
   EXPECT_THAT(findings(), ElementsAre("error permissions: /data"));
 }
 
+TEST_F(PreflightTest, AStrayDirectoryBlocksTheWayBackToAnOlderKafka) {
+  go_back({2, 8}, KafkaRelease{2, 8});
+  add_file().directories[0].has_strays = true;
+  EXPECT_THAT(findings(), ElementsAre("error stray-directory: /data"));
+  go_back({2, 8}, KafkaRelease{3, 9});
+  EXPECT_THAT(text(), testing::Not(HasSubstr("stray")));
+}
+
 TEST_F(PreflightTest, JudgesAFileAlone) {
   facts_.cluster.reset();
   add_file().problems = {{Severity::warning, "a.b", "It has no effect."}};

@@ -62,6 +62,7 @@ Status check_entries(const std::filesystem::path& directory, bool descends, cons
     const bool is_directory = at->is_directory(ignored);
     require_access(at->path(), R_OK | W_OK | (is_directory ? X_OK : 0), user, facts);
     if (!is_directory || !descends) continue;
+    facts.has_strays |= at->path().native().ends_with("-stray");
     if (Status checked = check_entries(at->path(), false, user, facts, entries); !checked)
       return checked;
   }

@@ -85,6 +85,7 @@ struct DirectoryFacts {
   size_t denied_count = 0;        // entries that the user cannot read and write
   std::string first_denied = {};  // the path of one of them
   Properties meta = {};           // meta.properties; empty if there is none
+  bool has_strays = false;
 };
 
 struct FileProblem {

@@ -69,6 +69,15 @@ void check_identity(const DirectoryFacts& directory, const Facts& facts, Problem
                                advice));
 }
 
+void check_strays(const DirectoryFacts& directory, const Route& route, Problems& problems) {
+  if (!directory.has_strays || !route.target || *route.target >= KafkaRelease{3, 7}) return;
+  problems.push_back(
+      error("stray-directory", directory.path,
+            "Kafka before 3.7 can fail to start if a directory's name ends in -stray.",
+            "Move those directories out of the log directory. They hold records that were set "
+            "aside, which `quokka stray` can read anywhere."));
+}
+
 void check_file_in_cluster(const FileFacts& file, const ClusterFacts& cluster, const Route& route,
                            Problems& problems) {
   if (file.broker_id && !cluster.view->is_live(*file.broker_id) &&
@@ -139,6 +148,7 @@ void check_file(const Facts& facts, const Intent& intent, const Route& route, Pr
   for (const DirectoryFacts& directory : file.directories) {
     check_permissions(directory, intent, problems);
     check_identity(directory, facts, problems);
+    check_strays(directory, route, problems);
   }
   if (!facts.cluster) return;
   check_file_in_cluster(file, *facts.cluster, route, problems);
