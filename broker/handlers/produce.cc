@@ -270,7 +270,7 @@ std::vector<size_t> Produce::begin_verification(const ClusterView& view) {
     if (outcome.error != ErrorCode::NONE || !outcome.records) continue;
     const auto batch = BatchCursor(*outcome.records).next();
     if (!batch || !batch->is_v2() || !batch->is_transactional() || !batch->has_producer_id()) continue;
-    if (sender_of(*call_).may_be_kafkajs) parts_.connections.on_batch({batch->producer_id(), batch->producer_epoch()}, *call_);
+    if (sender_of(*call_).may_be_kafkajs) parts_.connections.on_write({batch->producer_id(), batch->producer_epoch()}, *call_);
     const PartitionPtr partition = parts_.replicas.find(outcome.topic, outcome.partition);
     outcome.was_not_leader = !partition || view.partition(outcome.topic, outcome.partition) == nullptr;
     if (outcome.was_not_leader) continue;

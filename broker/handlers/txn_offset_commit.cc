@@ -18,6 +18,7 @@
 #include "broker/request/client_traits.h"
 #include "broker/request/late_reply.h"
 #include "broker/request/partition_answers.h"
+#include "broker/request/producer_connections.h"
 #include "broker/txn/transaction_verifier.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/topic_name.h"
@@ -103,7 +104,7 @@ void respond_denied(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, Error
 }
 
 void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable& replicas, ViewHolder& views, GroupCoordinator& groups,
-            TransactionVerifier& verifier, const Access& access) {
+            TransactionVerifier& verifier, ProducerConnections& connections, const Access& access) {
   const Parts parts{replicas, views, groups, verifier};
   const TxnOffsetCommitRequest& request = decoded.request;
   auto asked = std::make_shared<Asked>();
@@ -113,6 +114,7 @@ void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable&
   if (request.group_instance_id) commit.member.instance_id = *request.group_instance_id;
   commit.generation = request.generation_id;
   commit.transaction = OffsetTransaction{request.producer_id, request.producer_epoch, 0, sender_of(*call)};
+  if (commit.transaction->sender.may_be_kafkajs) connections.on_write({request.producer_id, request.producer_epoch}, *call);
 
   const int64_t now_ms = call->loop().wall_now().ms;
   const ClusterViewPtr view = parts.view.get();

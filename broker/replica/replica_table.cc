@@ -46,7 +46,9 @@ bool copy_acknowledged_tail(LogTable& logs, const TopicPartition& name) {
     from = log->log->high_watermark();
     if (from >= log->acks.end) return true;
   }
-  return logs.set_aside(name, StrayReason::acknowledged_tail, from).ok();
+  const Result<std::string> path = logs.set_aside(name, StrayReason::acknowledged_tail, from);
+  if (!path) log_warn("Cannot copy the unreplicated acks=1 records of {}: {}", name, path.error().message);
+  return path.ok();
 }
 
 // Makes room for another topic of the same name. After a restore of ZooKeeper, the log may belong to the newer of the two topics.

@@ -2,7 +2,7 @@
 
 namespace quokka {
 
-void ProducerConnections::on_batch(Producer producer, Call& call) {
+void ProducerConnections::on_write(Producer producer, Call& call) {
   const MutexLock lock(mutex_);
   Used& used = used_.update(producer, call.arrived());
   if (used.connected_at < call.peer().connected_at)

@@ -17,7 +17,8 @@ class ProducerConnections {
  public:
   using Producer = std::pair<ProducerId, ProducerEpoch>;
 
-  void on_batch(Producer producer, Call& call) EXCLUDES(mutex_);
+  // `call` has a batch or offsets of a transaction.
+  void on_write(Producer producer, Call& call) EXCLUDES(mutex_);
   // The connection that carries the abort has delivered all earlier batches, so it stays open.
   void on_abort_request(Producer producer, Call& call) EXCLUDES(mutex_);
   // `done` runs on any thread, after the connection has been closed.

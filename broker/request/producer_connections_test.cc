@@ -12,7 +12,7 @@ class ProducerConnectionsTest : public testing::Test {
  protected:
   ProducerConnectionsTest() {
     call_.peer().connected_at = MonoTime() + Duration::seconds(1);
-    connections_.on_batch(producer_, call_);
+    connections_.on_write(producer_, call_);
   }
   bool is_closed_by_marker() {
     std::optional<bool> is_closed;

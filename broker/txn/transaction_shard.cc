@@ -12,7 +12,8 @@ namespace {
 
 constexpr Duration kRetryPause = Duration::millis(100);
 constexpr Duration kAdditionHoldMax = Duration::millis(100);
-constexpr Duration kAbortHoldMax = Duration::seconds(2);
+// KafkaJS can omit or repeat records when it retries a send, so its requests wait longer.
+constexpr Duration kKafkajsHoldMax = Duration::seconds(2);
 
 // Of an answer that waited for the high watermark.
 ErrorCode wait_error(ErrorCode error) {
@@ -66,7 +67,7 @@ void TransactionShard::add_partitions(const std::string& id, TransactionalProduc
   if (!core_.is_busy(id) || held_.contains(id)) return perform(core_.on_add_partitions(request, id, producer, partitions, now()), false);
   // The markers of the previous transaction take milliseconds, but a client backs off for up to half a second after CONCURRENT_TRANSACTIONS.
   held_.emplace(id, HeldAddition{request, producer, partitions, sender});
-  scope_.call_after(kAdditionHoldMax, [this, id, request] {
+  scope_.call_after(sender.may_be_kafkajs ? kKafkajsHoldMax : kAdditionHoldMax, [this, id, request] {
     if (const auto found = held_.find(id); found != held_.end() && found->second.request == request) release_held(id);
   });
 }
@@ -95,7 +96,7 @@ TransactionShard::Done TransactionShard::after_markers(const std::string& id, Do
     release_abort(id);
     const uint64_t number = next_request_++;
     held_aborts_[id] = {number, std::move(done)};
-    scope_.call_after(kAbortHoldMax, [this, id, number] {
+    scope_.call_after(kKafkajsHoldMax, [this, id, number] {
       if (const auto found = held_aborts_.find(id); found != held_aborts_.end() && found->second.first == number) release_abort(id);
     });
   };

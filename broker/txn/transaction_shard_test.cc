@@ -86,6 +86,14 @@ TEST_F(TransactionShardTest, A10AHeldRequestIsRejectedAfterItsRetry) {
   EXPECT_EQ(responses_, (Errors{ErrorCode::CONCURRENT_TRANSACTIONS, kLateRequest}));
 }
 
+TEST_F(TransactionShardTest, KafkajsNeedsNoRetryAfterASlowCommit) {
+  sender_.may_be_kafkajs = true;
+  add(sender_);
+  loop_.advance(Duration::seconds(1));
+  replicate();
+  EXPECT_EQ(responses_, Errors{ErrorCode::NONE});
+}
+
 TEST_F(TransactionShardTest, AnAbortOfKafkajsWaitsUntilItIsComplete) {
   sender_.may_be_kafkajs = true;
   for (const bool completes : {true, false}) {

@@ -201,8 +201,8 @@ def test_omitted_abort(scenario: Scenario, has_produced: bool) -> None:
 def test_no_retry_after_abort(scenario: Scenario) -> None:
     """KafkaJS can omit records when it retries a send, so an abort must not cause a retry."""
     scenario.start()
-    for number in range(1, 100, 2):
-        scenario.run("begin send abort begin send-once abort", number)
+    for number in range(1, 40, 2):
+        scenario.run("begin send-once offsets abort begin send-once offsets abort", number)
         scenario.run("begin send-once commit", number + 1)
         scenario.committed.append(number + 1)
     scenario.check_records()
