@@ -125,6 +125,17 @@ void LogUpkeep::store_record_soon(const PartitionLogPtr& log) {
   });
 }
 
+void LogUpkeep::store_record_then(const PartitionLogPtr& log, Task done) {
+  const LogDirectory* directory = update_record(log).first;
+  scheduler_.post([&upkeep = of(directory->health()), done = std::move(done)]() mutable {
+    // Clients wait for this write, so the disk counts as hung if it does not end.
+    auto pending = upkeep.directory().health()->activity().compound.begin();
+    upkeep.directory().replicas().sync_soon(
+        upkeep.pool(),
+        [pending = std::move(pending), done = std::move(done)](const Status&) mutable { done(); });
+  });
+}
+
 void LogUpkeep::retry_truncations(const LogDirectory& directory) {
   if (directory.offline() || !directory.health()->take_wants_truncations_synced()) return;
   for (const PartitionLogPtr& log : logs_.all_in(directory)) {

@@ -48,6 +48,8 @@ class LogUpkeep {
   void flush_soon(PartitionLogPtr log);
   // Like store_record(), but in the background, where a failed write is repeated.
   void store_record_soon(const PartitionLogPtr& log);
+  // The same, and `done` runs on the pool when the write has succeeded or failed.
+  void store_record_then(const PartitionLogPtr& log, Task done);
   // Reports failed directories. A timer does so too, so this is only for
   // callers that cannot wait a second.
   void report_failures();

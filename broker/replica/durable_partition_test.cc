@@ -89,15 +89,18 @@ TEST(DurablePartitionTest, OneAcknowledgementWaitsForThisDeviceOnly) {
   ReplicasOnMemory broker(flushed_every(1));
   ASSERT_EQ(broker.become(kOne, 0, {kOne, kTwo}), ErrorCode::NONE);
   const auto permit = broker.partition()->permit_append(1);
-  BatchToAppend batch = testing::to_append(testing::batch_of({}));
-  std::vector<ErrorCode> done;
-  const auto appended =
-      append_one(*broker.partition(), {std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, [&](ErrorCode error) { done.push_back(error); },
-                                 {Partition::kNever, Partition::AckWhen::synced}});
-  EXPECT_TRUE(appended->waits);
-  EXPECT_TRUE(done.empty());
-  broker.run();
-  EXPECT_EQ(done, std::vector<ErrorCode>{ErrorCode::NONE});
+  // The first append also waits for the record of its leader epoch.
+  for (int appends = 0; appends < 2; ++appends) {
+    BatchToAppend batch = testing::to_append(testing::batch_of({}));
+    std::vector<ErrorCode> done;
+    const auto appended =
+        append_one(*broker.partition(), {std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, [&](ErrorCode error) { done.push_back(error); },
+                                   {Partition::kNever, Partition::AckWhen::synced}});
+    EXPECT_TRUE(appended->waits);
+    EXPECT_TRUE(done.empty());
+    broker.run();
+    EXPECT_EQ(done, std::vector<ErrorCode>{ErrorCode::NONE});
+  }
   EXPECT_EQ(broker.high_watermark(), Offset(0));
 }
 

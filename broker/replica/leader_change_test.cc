@@ -20,8 +20,18 @@ class LeaderChangeTest : public ::testing::Test, public testing::ReplicasOnMemor
     table->ack_hold().set_times(Duration::millis(1500), Duration::seconds(18), loop.now());
   }
 
-  // Appends one record with acks=1. Returns true if its response waits.
+  // Appends one record with acks=1. Returns true if its response waits for the followers.
   bool waits() {
+    if (!append()) return false;
+    const size_t responses = acks.size();
+    run();
+    if (acks.size() == responses) return true;
+    EXPECT_EQ(acks.back(), ErrorCode::NONE);
+    acks.pop_back();
+    return false;
+  }
+  // Does not let the pool run. Returns true if the response waits for anything.
+  bool append() {
     const Result<Partition::Appended> appended =
         append_one(*partition(), {testing::to_append(testing::batch_of({})),
                                   partition()->leader_epoch(),
@@ -87,11 +97,12 @@ TEST_F(LeaderChangeTest, TheWaitsEndIfTheFollowerStaysBehindAndNoChangeComes) {
 }
 
 TEST_F(LeaderChangeTest, AHeldRecordOfADurableTopicStillWaitsForItsFsync) {
+  ASSERT_FALSE(waits());
   LogConfig durable;
   durable.flush_messages = 1;
   set_config(durable);
   prepare();
-  ASSERT_TRUE(waits());
+  ASSERT_TRUE(append());
   loop.advance(Duration::seconds(10));
   EXPECT_TRUE(acks.empty());
   run();
@@ -167,10 +178,28 @@ TEST_F(LeaderChangeTest, RecordsWithoutAnAcknowledgementNeedNoCopy) {
   EXPECT_EQ(strays(), 0u);
 }
 
+TEST_F(LeaderChangeTest, TheFirstResponsesOfAnEpochWaitForItsRecordOrForReplication) {
+  ASSERT_TRUE(append());
+  ASSERT_TRUE(append());
+  replicate(1);
+  EXPECT_EQ(acks, std::vector{ErrorCode::NONE});
+  run();
+  EXPECT_EQ(acks, std::vector(2, ErrorCode::NONE));
+  EXPECT_FALSE(append());
+}
+
+TEST_F(LeaderChangeTest, TheFirstResponseOfAnEpochFailsIfItsRecordHangs) {
+  ASSERT_TRUE(append());
+  loop.advance(Duration::seconds(1));
+  EXPECT_TRUE(acks.empty());
+  partition()->log()->health()->activity().condition = DiskCondition::hanging;
+  loop.advance(Duration::seconds(1));
+  EXPECT_EQ(acks, std::vector{ErrorCode::NOT_LEADER_OR_FOLLOWER});
+}
+
 TEST_F(LeaderChangeTest, AcknowledgedRecordsAreKeptAfterRestarts) {
   ASSERT_FALSE(waits());
   ASSERT_FALSE(waits());
-  run();
   restart(false);
   directories->close();
   restart(true);
@@ -181,7 +210,6 @@ TEST_F(LeaderChangeTest, AcknowledgedRecordsAreKeptAfterRestarts) {
 
 TEST_F(LeaderChangeTest, AcknowledgedRecordsAreKeptIfTheReplicaWasRemovedDuringACrash) {
   ASSERT_FALSE(waits());
-  run();
   restart(false);
   ASSERT_EQ(table->stop(testing::kPartition, LeaderEpoch(2), true), ErrorCode::NONE);
   EXPECT_EQ(strays(), 1u);

@@ -370,73 +370,6 @@ void PartitionMonitor::on_log_grown(Afterwards& after) {
   want_flush(after);
 }
 
-void PartitionMonitor::await_ack(Append& append, Afterwards& after) {
-  const Log& log = *log_->log;
-  const Offset required = append.result->result.last_offset + 1;
-  const bool is_committed = leading()->high_watermark() >= required;
-  const auto take_ack = [&](MonoTime give_up) {
-    append.result->waits = true;
-    return ParkedRequests::Ack{required, give_up, std::move(append.on_done)};
-  };
-  // The isolation has begun during the write.
-  if (!is_committed && leadership()->is_isolated) return after.released.acks.push_back({take_ack({}).done, ErrorCode::NOT_LEADER_OR_FOLLOWER});
-  if (append.terms.ack_when == AckWhen::committed) {
-    if (!is_committed) parked_.park_until_committed(take_ack(append.terms.give_up));
-    return;
-  }
-  if (!is_committed && guard_on("W4")) {
-    // The report of a disk outlasts its hang, and can still move the leadership. Below the minimum ISR, no replication would end the wait.
-    const DirectoryHealthPtr& disk = log.files().health();
-    const bool is_disk_suspected = disk->hangs() || (disk->activity().is_reported && leading()->has_enough_replicas());
-    if (const auto until = held_acks_.hold_until(surroundings_.clock.now(), is_disk_suspected, leading()->has_enough_replicas()))
-      return held_acks_.hold(take_ack(*until), after.end_holds_at);
-  }
-  if (!is_committed) on_unreplicated_ack(required, after);
-  if (is_unsynced(log) && log.local().recovery_point() < required) parked_.park_until_flushed(take_ack(append.terms.give_up));
-}
-
-void PartitionMonitor::on_unreplicated_ack(Offset end, Afterwards& after) {
-  UnreplicatedAcks& acks = log_->acks;
-  const LeaderEpoch epoch = log_->log->epochs().latest();
-  after.stores_record |= acks.epoch != epoch;
-  acks = {epoch, std::max(acks.end, end)};
-}
-
-bool PartitionMonitor::hold_acks(MonoTime until, AckCallback replicated) {
-  Afterwards after;
-  {
-    StateLock lock(*log_->mutex);
-    // PrepareLeaderChange has its own connection, so it can overtake the LeaderAndIsr request that makes this broker the leader.
-    held_acks_.begin_leader_change(until);
-    if (!leading()) return false;
-    const Offset end = log_->log->log_end();
-    if (leading()->high_watermark() >= end) return false;
-    held_acks_.hold({end, until, std::move(replicated), false}, after.end_holds_at);
-  }
-  perform(std::move(after));
-  return true;
-}
-
-void PartitionMonitor::end_holds() {
-  Afterwards after;
-  {
-    StateLock lock(*log_->mutex);
-    const Log& log = *log_->log;
-    const Offset durable_end = is_unsynced(log) ? log.local().recovery_point() : log.log_end();
-    // A leader that has lost its registration may have been replaced without hearing of it.
-    if (leading() && !is_confirmed_)
-      parked_.release_all(ErrorCode::NOT_LEADER_OR_FOLLOWER, after.released);
-    else
-      after.end_holds_at = held_acks_.on_timer(surroundings_.clock.now(), log.files().health()->hangs(), leading() && leading()->has_enough_replicas(),
-                                               durable_end, after.released);
-    if (after.released.unreplicated_end.value > 0) on_unreplicated_ack(after.released.unreplicated_end, after);
-    const MonoTime now = surroundings_.clock.now();
-    if (leading() && parked_.has_holds() && now < surroundings_.ack_hold.cut_hold_end())
-      collect(leading()->on_tick(now, surroundings_.ack_hold.cut_lag_max()), after);
-  }
-  perform(std::move(after));
-}
-
 Result<Partition::Appended> PartitionMonitor::add(Append& append, WallTime now, AppendRun& run) {
   const auto idempotent = append.origin == AppendOrigin::CLIENT ? idempotent_batch(append.batch.view()) : std::nullopt;
   const bool for_all = append.on_done && append.terms.ack_when == AckWhen::committed;
@@ -765,7 +698,11 @@ void PartitionMonitor::on_flushed() {
 
 void PartitionMonitor::perform(Afterwards after) {
   if (after.flush) surroundings_.directories.upkeep().flush_soon(log_);
-  if (after.stores_record) surroundings_.directories.upkeep().store_record_soon(log_);
+  if (after.stores_record) {
+    surroundings_.directories.upkeep().store_record_then(log_, [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->on_ack_epoch_recorded();
+    });
+  }
   if (after.proposal) surroundings_.proposals.propose(shared_from_this(), *std::move(after.proposal));
   if (after.end_holds_at) {
     surroundings_.clock.post([&loop = surroundings_.clock, weak = weak_from_this(), at = *after.end_holds_at] {

@@ -133,7 +133,8 @@ class PartitionMonitor final : public Partition,
   Result<Appended> add(Append& append, WallTime now, AppendRun& run) REQUIRES(*log_->mutex);
   // Parks the callback of an appended batch, unless it can be acknowledged at once.
   void await_ack(Append& append, Afterwards& after) REQUIRES(*log_->mutex);
-  void on_unreplicated_ack(Offset end, Afterwards& after) REQUIRES(*log_->mutex);
+  void record_ack_epoch(Afterwards& after) REQUIRES(*log_->mutex);
+  void on_ack_epoch_recorded() EXCLUDES(*log_->mutex);
   // Runs when a timer of HeldAcks expires.
   void end_holds() EXCLUDES(*log_->mutex);
   Result<std::optional<Offset>> check_sender(const Append& append) REQUIRES(*log_->mutex);
@@ -168,6 +169,7 @@ class PartitionMonitor final : public Partition,
   HandOver hand_over_ GUARDED_BY(*log_->mutex);
   LeaderFence fence_ GUARDED_BY(*log_->mutex);
   ParkedRequests parked_ GUARDED_BY(*log_->mutex);
+  int pending_records_ GUARDED_BY(*log_->mutex) = 0;  // writes that record_ack_epoch() has begun
   HeldAcks held_acks_ GUARDED_BY(*log_->mutex);
   PartitionFollower follower_;
 };

@@ -145,8 +145,6 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   void tell_watch(WatchEvent event, const std::string& path);
   void store(const SessionKey& key);
   void close(Task done);
-  void confirm_close(const SessionKey& key, Task done);
-  void remove_file(Task done);
 
   template <class F>
   Task task(F f) {
@@ -182,6 +180,10 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   bool storing = false;
   bool store_again = false;
   SessionKey to_store;
+
+ private:
+  void confirm_close(const SessionKey& key, Task done);
+  void remove_file(Task done);
 };
 
 void ZookeeperClient::Core::start() {

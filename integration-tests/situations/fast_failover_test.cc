@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 
 #include "integration-tests/clients/cluster_znodes.h"
@@ -151,11 +150,6 @@ TEST_F(UnreachableLeaderTest, AKilledLeaderKeepsTheAcknowledgedRecordsThatItsFol
   KafkaProducer producer(cluster_.bootstrap(), {{"acks", "1"}});
   producer.send("t", partition_led_by(victim), "only here");
   producer.flush_all_delivered();
-  ASSERT_TRUE(eventually(kPatienceMs, [&] {
-    std::ifstream table(cluster_.data_directory(victim) + "/quokka-replicas");
-    return std::string(std::istreambuf_iterator<char>(table), {}).find("\nreplica t ") !=
-           std::string::npos;
-  }));
   cluster_.kill_broker(victim);
   open_relay(victim);
   cluster_.start_broker(victim);
