@@ -92,8 +92,7 @@ std::vector<ErrorCode> check_partitions(const ClusterView& view, const std::vect
   return errors;
 }
 
-void ask(const Parts& parts, const Asked::Transaction& transaction, TransactionalProducer producer, bool verify_only, const Access* client, Told told,
-         int32_t additions_min = 0) {
+void ask(const Parts& parts, const Asked::Transaction& transaction, TransactionalProducer producer, bool verify_only, const Access* client, Told told) {
   if (client != nullptr && !client->allows_transactional_id(transaction.id))
     return told(std::vector<ErrorCode>(transaction.partitions.size(), ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
   std::vector<ErrorCode> wrong = check_partitions(*parts.view.get(), transaction.partitions, client);
@@ -109,7 +108,7 @@ void ask(const Parts& parts, const Asked::Transaction& transaction, Transactiona
   }
   const std::string id(transaction.id);
   if (verify_only) {
-    return parts.transactions.verify({id, producer, named, additions_min},
+    return parts.transactions.verify({id, producer, named},
                                      [told = std::move(told), place_of = std::move(place_of)](std::vector<ErrorCode> errors) mutable {
                                        std::vector<ErrorCode> all;
                                        for (const size_t place : place_of) all.push_back(errors[place]);
@@ -161,7 +160,7 @@ void handle(CallPtr call, Decoded<AddPartitionsToTxnRequest> decoded, ViewHolder
   }
   for (const auto& each : request.transactions) {
     Asked::Transaction& transaction = asked->transactions[index++];
-    ask(parts, transaction, {each.producer_id, each.producer_epoch}, each.verify_only, nullptr, told(transaction), each.additions_min);
+    ask(parts, transaction, {each.producer_id, each.producer_epoch}, each.verify_only, nullptr, told(transaction));
   }
   gathering->all_are_asked();
 }

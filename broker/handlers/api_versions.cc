@@ -79,6 +79,7 @@ void handle_api_versions(Services& services, CallPtr call) {
       check_api_versions_request(request, call->version(), services.get<const BrokerIdentity>());
   if (response.error_code == ErrorCode::NONE) {
     const bool is_mixed = !services.get<const Kafka4Features>().offered.load();
+    call->peer().sent_api_versions_0 = call->version() == 0;
     call->peer().software_name = request.client_software_name;
     call->peer().software_version = request.client_software_version;
     for (const HandledApi& api : handled_apis()) {

@@ -1,5 +1,5 @@
 // EndTxn (key 26), versions 0-4: commits or aborts the transaction of a producer. Answered when the decision is committed, before the markers are written.
-// An abort by KafkaJS also waits for the markers (TransactionShard::end).
+// An abort by KafkaJS or librdkafka 2 also waits for the markers (TransactionShard::end).
 //
 // 2: PRODUCER_FENCED, which was INVALID_PRODUCER_EPOCH. The request does not say which transaction it means: CoordinatorFence refuses a late one.
 #include <memory>
@@ -30,7 +30,10 @@ void handle(CallPtr call, Decoded<EndTxnRequest> decoded, TransactionCoordinator
   EndTransaction end{std::string(request.transactional_id), {request.producer_id, request.producer_epoch}, request.committed, sender_of(*call)};
   if (!request.committed) connections.on_abort_request({request.producer_id, request.producer_epoch}, *call);
   const bool is_kafkajs_abort = !request.committed && end.sender.may_be_kafkajs;
-  transactions.end(std::move(end), [call = std::move(call), is_kafkajs_abort](TransactionAnswer told) mutable {
+  const bool bumps_epoch = !request.committed && end.sender.is_librdkafka_2;
+  transactions.end(std::move(end), [call = std::move(call), is_kafkajs_abort, bumps_epoch](TransactionAnswer told) mutable {
+    // After this code the client bumps its epoch, which fences every late request, and then reports a successful abort.
+    if (bumps_epoch && told.error == ErrorCode::NONE) return respond(std::move(call), ErrorCode::UNKNOWN_PRODUCER_ID);
     if (!is_kafkajs_abort || told.error != ErrorCode::NONE) return respond(std::move(call), told.error);
     Loop& loop = call->loop();
     loop.post([call = std::move(call)]() mutable {

@@ -44,7 +44,6 @@ struct Asked {
   CallPtr call;
   OffsetCommit commit;
   Answers answers;
-  bool has_unknown_partition = false;
 
   // KafkaJS does not retry after COORDINATOR_LOAD_IN_PROGRESS.
   ErrorCode for_client(ErrorCode error) const {
@@ -83,15 +82,12 @@ void verify_and_commit(const Parts& parts, const std::shared_ptr<Asked>& asked, 
   batch.transactional = true;
   const auto guard = partition->begin_verification(batch);
   if (!guard) return asked->refuse(ErrorCode::NOT_COORDINATOR);
-  const int32_t additions_min = partition->additions_needed(batch, transaction.sender);
-  if (!*guard && additions_min == 0) return commit(parts, asked);
-  if (*guard) transaction.guard = (*guard)->number;
-  parts.verifier.verify({transactional_id, {transaction.producer, transaction.epoch}, {offsets}, additions_min}, [parts, asked](std::vector<ErrorCode> errors) {
+  if (!*guard) return commit(parts, asked);
+  transaction.guard = (*guard)->number;
+  parts.verifier.verify({transactional_id, {transaction.producer, transaction.epoch}, {offsets}}, [parts, asked](std::vector<ErrorCode> errors) {
     ErrorCode error = errors.front();
     if (error == ErrorCode::NONE) return commit(parts, asked);
     if (error == ErrorCode::TRANSACTION_ABORTABLE && asked->call->version() < 4) error = ErrorCode::INVALID_TXN_STATE;
-    // A retry after UNKNOWN_TOPIC_OR_PARTITION has no AddOffsetsToTxn of its own, so it fails the count. The application needs the original error.
-    if (error == ErrorCode::ILLEGAL_GENERATION && asked->has_unknown_partition) error = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     asked->refuse(error == ErrorCode::NOT_ENOUGH_REPLICAS ? ErrorCode::COORDINATOR_NOT_AVAILABLE : error);
   });
 }
@@ -129,7 +125,6 @@ void handle(CallPtr call, Decoded<TxnOffsetCommitRequest> decoded, ReplicaTable&
       }
       if (view->partition(topic.name, wanted.partition_index) == nullptr) {
         asked->answers.add(topic.name, {wanted.partition_index, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION});
-        asked->has_unknown_partition = true;
         continue;
       }
       const TopicPartition partition{std::string(topic.name), wanted.partition_index};

@@ -28,9 +28,9 @@ ErrorCode AbortFence::admit_batch(const ProducerEntry& stored, const Sender& sen
   if (!stored.sequences->follows_abort) return ErrorCode::NONE;
   // KafkaJS omits its abort if the first call of a transaction fails, so a suspect could be
   // committed without any later batch. Its abort follows all earlier batches of the same
-  // connection.
+  // connection. It must not retry, because it can then omit records, whereas aiokafka must.
   if (sender.may_be_kafkajs && std::max(sender.connected_at, sender.aborted_at) < aborted_at_)
-    return kLateRequest;
+    return sender.may_be_aiokafka ? kLateRequest : ErrorCode::INVALID_TXN_STATE;
   const bool is_next = batch.base_sequence == sequence_add(stored.last_sequence, 1);
   // The log appends only the next batch, so the rejection of another one would prove nothing.
   if (sender.library == ClientLibrary::java)
@@ -65,9 +65,10 @@ bool AbortFence::conflicts_with_suspect(const Sender& sender, const ProducerBatc
 
 // Late offsets are appended only after an AddOffsetsToTxn, so the client's current ones follow.
 ErrorCode AbortFence::admit_offsets(const ProducerEntry& stored, const Sender& sender) {
-  // KafkaJS keeps its connection after a timeout, so only a new one is free of late offsets. A
-  // commit at another leader does not show that the connection to this one has recovered.
-  if (sender.may_be_kafkajs)
+  // KafkaJS and librdkafka with socket.max.fails=0 keep their connection after a timeout, so only a
+  // new one is free of late offsets. A commit at another leader does not show that the connection
+  // to this one has recovered.
+  if (sender.may_be_kafkajs || sender.library == ClientLibrary::librdkafka)
     return sender.connected_at < aborted_at_ ? kLateRequest : ErrorCode::NONE;
   if (!stored.sequences->follows_abort) return ErrorCode::NONE;
   // ILLEGAL_GENERATION would be fatal for aiokafka.

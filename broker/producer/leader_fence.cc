@@ -95,7 +95,7 @@ ErrorCode LeaderFence::admit(const ProducerBatch& batch, AppendOrigin origin, co
     if (!producer.records.precedes(sender)) return kLateRequest;
   } else if (!start_.precedes(sender, now) &&
              (is_offsets || needs_live_connection(*producers.find(batch.producer_id), sender))) {
-    if (sender.library != ClientLibrary::librdkafka) return kLateRequest;
+    if (!sender.is_librdkafka_2 || sender.rewinds_offsets) return kLateRequest;
     // If all new leaders closed their connections at once, librdkafka would report that all brokers
     // are down. Its re-bootstrap can then hang a transaction.
     if (!producer.challenge.is_met_by(sender, batch, now))
@@ -110,25 +110,10 @@ ErrorCode LeaderFence::admit(const ProducerBatch& batch, AppendOrigin origin, co
     const ErrorCode error = is_offsets ? producer.after_abort.admit_offsets(stored, sender)
                                        : producer.after_abort.admit_batch(stored, sender, batch);
     if (error != ErrorCode::NONE) return error;
-    if (is_offsets && stored.open_transaction_start.value < 0)
-      producer.offset_commits = 1;
-    else if (producer.offset_commits > 0)
-      producer.offset_commits = std::min(producer.offset_commits + 1, INT32_MAX - 1);
   }
   producer.records = {sender.connected_at, now};
   producer.records_epoch = batch.producer_epoch;
   return ErrorCode::NONE;
-}
-
-int32_t LeaderFence::additions_needed(const ProducerBatch& offsets, const Sender& sender,
-                                      const ProducerStates& producers) const {
-  if (!producers.has_aborted(offsets.producer_id, offsets.producer_epoch)) return 0;
-  const ProducerEntry stored = *producers.find(offsets.producer_id);
-  const bool is_counted =
-      sender.library == ClientLibrary::librdkafka && stored.sequences->follows_abort;
-  if (!is_counted || stored.open_transaction_start.value < 0) return 0;
-  const Producer* known = producers_.find(offsets.producer_id);
-  return known != nullptr && known->offset_commits > 0 ? known->offset_commits + 1 : INT32_MAX;
 }
 
 }  // namespace quokka

@@ -26,11 +26,6 @@ class LeaderFence {
   // Returns NONE, kLateRequest, or an error for the client.
   ErrorCode admit(const ProducerBatch& batch, AppendOrigin origin, const Sender& sender,
                   const ProducerStates& producers, MonoTime now);
-  // Returns how many AddOffsetsToTxn requests the transaction must have had for this
-  // TxnOffsetCommit to be current. Each current TxnOffsetCommit has its own, and a late one has
-  // none. The result is 0 if no check is needed, and INT32_MAX if an earlier leader had the count.
-  int32_t additions_needed(const ProducerBatch& offsets, const Sender& sender,
-                           const ProducerStates& producers) const;
 
  private:
   struct Marker {
@@ -50,7 +45,6 @@ class LeaderFence {
     std::optional<Marker> marker;
     LastRequest records;
     ProducerEpoch records_epoch;
-    int32_t offset_commits = 0;  // in the open transaction, or 0 if another leader has opened it
     Challenge challenge;
     AbortFence after_abort;
   };

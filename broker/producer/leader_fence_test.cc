@@ -14,7 +14,10 @@ class LeaderFenceTest : public testing::Test {
   MonoTime tick() { return now_ = now_ + Duration::millis(1); }
   void back_off() { now_ = now_ + Duration::millis(100); }
   Sender connect(ClientLibrary library = ClientLibrary::librdkafka) {
-    return {tick(), true, library};
+    return {.connected_at = tick(),
+            .retries = true,
+            .library = library,
+            .is_librdkafka_2 = library == ClientLibrary::librdkafka};
   }
   std::string abort(const Sender& sender, int64_t number = -1, int32_t leader_epoch = -1) {
     const TransactionMarker marker{ProducerId(7), ProducerEpoch(0), 0, true, Offset(now_.us)};
@@ -158,11 +161,18 @@ TEST_F(LeaderFenceTest, A10LibrdkafkaKeepsItsConnectionToANewLeaderIfItRetries) 
   back_off();
   for (const int32_t sequence : {1, 2, 3}) EXPECT_EQ(produce(current, sequence), ErrorCode::NONE);
   EXPECT_EQ(produce(old, 4), kLateRequest);
+}
+
+TEST_F(LeaderFenceTest, A10LibrdkafkaRetriesItsOffsetsAtANewLeader) {
+  const Sender old = connect(), current = connect();
   fence_.on_leading(LeaderEpoch(4), false, tick());
   for (const Sender& sender : {old, current})
     EXPECT_EQ(commit_offsets(sender), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
   EXPECT_EQ(commit_offsets(current), kLateRequest) << "this copy was sent before the rejection";
   back_off();
+  Sender rewinding = current;
+  rewinding.rewinds_offsets = true;
+  EXPECT_EQ(commit_offsets(rewinding), kLateRequest);
   EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
 }
 
@@ -171,6 +181,8 @@ TEST_F(LeaderFenceTest, A10KafkajsSendsBatchesOnANewConnectionAfterAnAbort) {
   abort(connect());
   old.aborted_at = tick();
   abort(connect());
+  EXPECT_EQ(produce(old, 0), ErrorCode::INVALID_TXN_STATE);
+  old.may_be_aiokafka = true;
   EXPECT_EQ(produce(old, 0), kLateRequest);
   EXPECT_EQ(produce(connect_kafkajs(), 0), ErrorCode::NONE);
 }
@@ -184,41 +196,25 @@ TEST_F(LeaderFenceTest, A10KafkajsMayStartAgainOnTheSameConnection) {
 }
 
 TEST_F(LeaderFenceTest, A10ATransactionThatLateOffsetsMayHaveOpenedMustAbort) {
-  const Sender old = connect();
+  const Sender old = connect(ClientLibrary::franz_go);
   abort(connect());
   for (int i = 0; i < 2; ++i) EXPECT_EQ(commit_offsets(old), ErrorCode::NONE);
-  EXPECT_EQ(commit_offsets(connect()), ErrorCode::ILLEGAL_GENERATION);
+  EXPECT_EQ(commit_offsets(connect(ClientLibrary::franz_go)), ErrorCode::ILLEGAL_GENERATION);
   fence_.on_leading(LeaderEpoch(2), false, tick());
-  const Sender current = connect();
+  const Sender current = connect(ClientLibrary::franz_go);
   for (int i = 0; i < 2; ++i) EXPECT_EQ(commit_offsets(current), ErrorCode::ILLEGAL_GENERATION);
   abort(connect());
   EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
   commit();
   EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
-  EXPECT_EQ(commit_offsets(connect()), ErrorCode::NONE);
+  EXPECT_EQ(commit_offsets(connect(ClientLibrary::franz_go)), ErrorCode::NONE);
 }
 
-TEST_F(LeaderFenceTest, A10FurtherOffsetsAfterAnAbortNeedTheirOwnAddOffsetsRequests) {
-  const Sender client = connect();
-  const auto needed = [&](const Sender& sender) {
-    ProducerBatch offsets;
-    offsets.producer_id = ProducerId(7);
-    offsets.producer_epoch = ProducerEpoch(0);
-    return fence_.additions_needed(offsets, sender, producers_);
-  };
-  ASSERT_EQ(commit_offsets(client), ErrorCode::NONE);
-  EXPECT_EQ(needed(client), 0);
+TEST_F(LeaderFenceTest, A10LibrdkafkaSendsOffsetsOnANewConnectionUnlessItBumpsItsEpoch) {
+  const Sender old = connect();
   abort(connect());
-  for (const int32_t additions : {0, 2, 3}) {
-    EXPECT_EQ(needed(client), additions);
-    EXPECT_EQ(needed(connect(ClientLibrary::franz_go)), 0) << "it adds a group only once";
-    ASSERT_EQ(commit_offsets(client), ErrorCode::NONE);
-  }
-  fence_.on_leading(LeaderEpoch(2), false, tick());
-  EXPECT_EQ(needed(client), INT32_MAX);
-  commit();
-  ASSERT_EQ(commit_offsets(connect()), ErrorCode::NONE);
-  EXPECT_EQ(needed(client), 0);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(commit_offsets(old), kLateRequest);
+  EXPECT_EQ(commit_offsets(connect()), ErrorCode::NONE);
 }
 
 TEST_F(LeaderFenceTest, A10KafkajsSendsOffsetsOnANewConnectionAfterAnAbort) {

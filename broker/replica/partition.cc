@@ -411,11 +411,6 @@ Result<std::optional<TransactionGuard>> PartitionMonitor::begin_verification(con
   return log_->log->begin_verification(batch, surroundings_.clock.wall_now());
 }
 
-int32_t PartitionMonitor::additions_needed(const ProducerBatch& offsets, const Sender& sender) const {
-  StateLock lock(*log_->mutex);
-  return leading() ? fence_.additions_needed(offsets, sender, log_->log->producers()) : 0;
-}
-
 Result<std::vector<ProducerEntry>> PartitionMonitor::producers() const {
   StateLock lock(*log_->mutex);
   if (!leading() && !following_) return not_leader(name_);

@@ -114,8 +114,6 @@ class Partition {
   // Before the coordinator of a transactional batch is asked whether this partition takes part; nullopt: it need not be, the transaction is open here.
   // NOT_LEADER_OR_FOLLOWER.
   virtual Result<std::optional<TransactionGuard>> begin_verification(const ProducerBatch& batch) = 0;
-  // See LeaderFence::additions_needed.
-  virtual int32_t additions_needed(const ProducerBatch& offsets, const Sender& sender) const = 0;
   // What is known of producers, longest silent first. NOT_LEADER_OR_FOLLOWER.
   virtual Result<std::vector<ProducerEntry>> producers() const = 0;
 

@@ -77,8 +77,6 @@ class PartitionMonitor final : public Partition,
                          const std::function<Status(Log&)>& append) override EXCLUDES(*log_->mutex);
   Result<std::optional<TransactionGuard>> begin_verification(const ProducerBatch& batch) override
       EXCLUDES(*log_->mutex);
-  int32_t additions_needed(const ProducerBatch& offsets, const Sender& sender) const override
-      EXCLUDES(*log_->mutex);
   Result<std::vector<ProducerEntry>> producers() const override EXCLUDES(*log_->mutex);
   Result<ReadAnswer> read(const Read& read) override EXCLUDES(*log_->mutex);
   std::vector<InSyncFollower> holders(Offset offset) const override EXCLUDES(*log_->mutex);

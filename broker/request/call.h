@@ -34,6 +34,7 @@ struct Peer {
   MonoTime last_request_at{}, pause_began{}, pause_ended{};
   MonoTime awaits_close_until{};  // The possibly late requests after that pause share this deadline.
   MonoTime aborted_at{};  // when a KafkaJS producer last got the response to an abort on this connection
+  bool sent_api_versions_0 = false;  // aiokafka does so on every connection, and KafkaJS on none.
 };
 
 // The body of a response (no header), with the files that fill its holes, one slice a hole in order.

@@ -2,6 +2,7 @@
 // Call these functions on the connection's loop.
 #pragma once
 
+#include <charconv>
 #include <string_view>
 
 #include "broker/request/call.h"
@@ -17,6 +18,20 @@ inline ClientLibrary library_of(const Peer& peer) {
   const bool is_binding =
       name.starts_with("confluent-kafka") || name.find("rdkafka") != std::string_view::npos;
   return is_binding ? ClientLibrary::librdkafka : ClientLibrary::other;
+}
+
+// Returns 0 if the version is unknown. Most bindings report "<their own>-librdkafka-<version>".
+inline int librdkafka_major_version(const Peer& peer) {
+  constexpr std::string_view kPrefix = "rdkafka-";
+  const std::string_view name = peer.software_name;
+  std::string_view version = peer.software_version;
+  if (const size_t at = version.rfind(kPrefix); at != std::string_view::npos)
+    version.remove_prefix(at + kPrefix.size());
+  else if (name != "librdkafka" && name != "confluent-kafka-go" && name != "confluent-kafka-dotnet")
+    return 0;
+  int major = 0;
+  std::from_chars(version.data(), version.data() + version.size(), major);
+  return major;
 }
 
 // librdkafka's admin client does not repeat a request, but reports the error to the application.
@@ -61,8 +76,13 @@ inline Sender sender_of(Call& call) {
   const bool may_be_kafkajs = peer.software_name.empty() &&
                               call.version() == (is_produce ? 7 : 1) &&
                               call.client_id() != "sarama";
-  return {peer.connected_at, is_produce || !may_be_kafkajs, library_of(peer), may_be_kafkajs,
-          peer.aborted_at};
+  return {.connected_at = peer.connected_at,
+          .retries = is_produce || !may_be_kafkajs,
+          .library = library_of(peer),
+          .may_be_kafkajs = may_be_kafkajs,
+          .aborted_at = peer.aborted_at,
+          .may_be_aiokafka = peer.sent_api_versions_0,
+          .is_librdkafka_2 = librdkafka_major_version(peer) >= 2};
 }
 
 }  // namespace quokka

@@ -42,7 +42,7 @@ struct TransactionRecord {
   TransactionStatus status = TransactionStatus::EMPTY;
   std::set<TopicPartition> partitions;  // of the transaction; none once it is complete
   int64_t last_update_ms = -1;
-  int64_t start_ms = -1;  // of the transaction, kept when it is complete; -1 when Empty
+  int64_t start_ms = -1;  // of the transaction, kept when it is complete; negative when Empty
 
   bool operator==(const TransactionRecord&) const = default;
 };
@@ -82,8 +82,6 @@ struct Verification {
   std::string id;
   TransactionalProducer producer;
   std::vector<TopicPartition> partitions;
-  // A partition gets ILLEGAL_GENERATION if the transaction has had fewer AddOffsetsToTxn requests for it.
-  int32_t additions_min = 0;
 };
 
 struct TransactionWrite {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "protocol/base/guard.h"
-#include "protocol/base/topic_name.h"
 
 namespace quokka {
 
@@ -13,6 +12,9 @@ namespace {
 // The last epoch is kept for fencing: a producer that comes to the one before gets another id.
 constexpr ProducerEpoch kLastEpoch{INT16_MAX};
 bool is_exhausted(ProducerEpoch epoch) { return epoch.value >= INT16_MAX - 1; }
+
+// An Empty record has this start time if the producer itself has bumped its epoch, so that a new coordinator can respond to its retry.
+constexpr int64_t kBumpedByProducer = -2;
 
 bool is_decided(TransactionStatus status) { return status == TransactionStatus::PREPARE_COMMIT || status == TransactionStatus::PREPARE_ABORT; }
 
@@ -105,6 +107,7 @@ TransactionEffects TransactionCore::on_init(TransactionRequestId request, const 
   } else {
     return answer(request, ErrorCode::PRODUCER_FENCED);
   }
+  if (expected) next.start_ms = kBumpedByProducer;
   transaction.next_last_epoch = last_epoch;
   const TransactionAnswer success{ErrorCode::NONE, next.producer};
   write(effects, init.id, std::move(next), {Pending::Kind::answer, {}, request, success});
@@ -120,11 +123,6 @@ TransactionEffects TransactionCore::on_add_partitions(TransactionRequestId reque
   if (record->producer.epoch != producer.epoch) return answer(request, ErrorCode::PRODUCER_FENCED);
   if (is_busy(id)) return answer(request, ErrorCode::CONCURRENT_TRANSACTIONS);
   const bool is_open = record->status == TransactionStatus::ONGOING;
-  for (const TopicPartition& each : partitions) {
-    if (each.topic != kGroupMetadataTopic) continue;
-    int32_t& count = transactions_.at(id).additions[each];
-    count = is_open && record->partitions.contains(each) ? std::min(count + 1, INT32_MAX - 1) : 1;
-  }
   if (is_open && std::includes(record->partitions.begin(), record->partitions.end(), partitions.begin(), partitions.end()))
     return answer(request, ErrorCode::NONE);
   TransactionRecord next = *record;
@@ -138,19 +136,14 @@ TransactionEffects TransactionCore::on_add_partitions(TransactionRequestId reque
 }
 
 std::vector<ErrorCode> TransactionCore::verify(const Verification& asked) const {
-  const auto& [id, producer, partitions, additions_min] = asked;
+  const auto& [id, producer, partitions] = asked;
   const auto all = [&](ErrorCode error) { return std::vector<ErrorCode>(asked.partitions.size(), error); };
   const TransactionRecord* record = find(id);
   if (record == nullptr || record->producer.id != producer.id) return all(ErrorCode::INVALID_PRODUCER_ID_MAPPING);
   if (record->producer.epoch != producer.epoch) return all(ErrorCode::PRODUCER_FENCED);
   if (is_decided(record->status)) return all(ErrorCode::CONCURRENT_TRANSACTIONS);
   std::vector<ErrorCode> errors;
-  const auto& additions = transactions_.at(id).additions;
-  for (const TopicPartition& each : partitions) {
-    const auto added = additions.find(each);
-    if (!record->partitions.contains(each)) errors.push_back(ErrorCode::TRANSACTION_ABORTABLE);
-    else errors.push_back((added == additions.end() ? 0 : added->second) < additions_min ? ErrorCode::ILLEGAL_GENERATION : ErrorCode::NONE);
-  }
+  for (const TopicPartition& each : partitions) errors.push_back(record->partitions.contains(each) ? ErrorCode::NONE : ErrorCode::TRANSACTION_ABORTABLE);
   return errors;
 }
 
@@ -172,6 +165,8 @@ TransactionEffects TransactionCore::on_end(TransactionRequestId request, const E
     case TransactionStatus::COMPLETE_ABORT:
       return answer(request, end.commit || !guard_on("A11 abort") ? ErrorCode::INVALID_TXN_STATE : ErrorCode::NONE);
     case TransactionStatus::EMPTY:
+      // No request of the transaction has arrived. The epoch bump that follows fences them.
+      return answer(request, !end.commit && end.sender.is_librdkafka_2 ? ErrorCode::NONE : ErrorCode::INVALID_TXN_STATE);
     case TransactionStatus::PREPARE_COMMIT:
     case TransactionStatus::PREPARE_ABORT: return answer(request, ErrorCode::INVALID_TXN_STATE);
   }
@@ -192,7 +187,6 @@ void TransactionCore::decide(TransactionEffects& effects, const std::string& id,
 void TransactionCore::send_markers(TransactionEffects& effects, const std::string& id, TransactionTime now) {
   Transaction& transaction = transactions_.at(id);
   const TransactionRecord& record = transaction.record;
-  transaction.additions.clear();
   if (record.partitions.empty()) return complete(effects, id, now);
   transaction.order = guard_on("H48 b") ? next_number_++ : 1;
   transaction.markers_left = record.partitions;
@@ -323,6 +317,8 @@ void TransactionCore::apply(const StoredTransaction& stored, TransactionTime now
   // A raise that the producer did not ask for itself, a fence, leaves nobody a way back.
   const auto asked = std::exchange(transaction.next_last_epoch, std::nullopt);
   if (is_new || transaction.record.producer != stored.record->producer) transaction.last_epoch = asked.value_or(ProducerEpoch());
+  const bool is_bumped = stored.record->status == TransactionStatus::EMPTY && stored.record->start_ms == kBumpedByProducer;
+  if (const int16_t epoch = stored.record->producer.epoch.value; is_bumped && epoch > 0) transaction.last_epoch = ProducerEpoch(static_cast<int16_t>(epoch - 1));
   const int64_t last_start_ms = transaction.record.start_ms;
   transaction.record = *stored.record;
   // Told of an id until its next transaction begins, though not stored, as Kafka does.

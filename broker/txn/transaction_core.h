@@ -79,11 +79,10 @@ class TransactionCore {
     TransactionRecord record;
     MonoTime began;                            // of the open transaction
     ProducerId last_producer_id;               // before the current one; not stored
-    ProducerEpoch last_epoch;                  // that InitProducerId raised, if the producer itself asked; not stored
+    ProducerEpoch last_epoch;                  // that InitProducerId raised, if the producer itself asked
     std::optional<ProducerEpoch> next_last_epoch;  // the same once the write under way is applied
     uint64_t order = 0;                        // of the markers that are being written
     std::set<TopicPartition> markers_left;
-    std::map<TopicPartition, int32_t> additions;  // the open transaction's AddOffsetsToTxn requests at this coordinator
   };
   using Transactions = std::map<std::string, Transaction>;
   struct Pending {

@@ -36,23 +36,17 @@ TEST(TransactionCore, H47AnEndOfAHigherEpochIsFencedToo) {
   EXPECT_EQ(on.core.find("t")->status, TransactionStatus::ONGOING);
 }
 
-TEST(TransactionCore, A10EachTransactionCountsItsOwnAddOffsetsRequests) {
-  Open on;
-  const TopicPartition offsets = tp("__consumer_offsets-3");
-  const auto expect_additions = [&](int32_t count) {
-    EXPECT_EQ(on.core.verify({"t", kFirst, {offsets}, count})[0], ErrorCode::NONE);
-    EXPECT_EQ(on.core.verify({"t", kFirst, {offsets}, count + 1})[0], ErrorCode::ILLEGAL_GENERATION);
-  };
-  for (const TopicPartition& each : {offsets, tp("__consumer_offsets-4"), offsets}) on.add("t", kFirst, {each});
-  expect_additions(2);
-  on.end("t", kFirst, false);
-  EXPECT_EQ(on.error_of(on.add("t", kFirst, {offsets})), ErrorCode::CONCURRENT_TRANSACTIONS);
-  while (on.write_marker()) {
+TEST(TransactionCore, ANewCoordinatorRespondsToTheRetryOfAnEpochBump) {
+  TransactionHarness on;
+  on.init("t");
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    EXPECT_EQ(on.error_of(on.init("t", kFirst)), ErrorCode::NONE);
+    EXPECT_EQ(on.core.find("t")->producer, epoch(1));
+    on.move(true);
   }
-  on.add("t", kFirst, {offsets});
-  expect_additions(1);
+  on.init("t");
   on.move(true);
-  expect_additions(0);
+  EXPECT_EQ(on.error_of(on.init("t", epoch(1))), ErrorCode::PRODUCER_FENCED);
 }
 
 TEST(TransactionCore, H48ThereIsOneCompletion) {

@@ -85,11 +85,12 @@ void TransactionShard::release_held(const std::string& id) {
 
 void TransactionShard::end(const EndTransaction& end, Done done) {
   if (!admit(end.id, end.producer, end.sender)) return done({kLateRequest, {}});
-  if (!end.commit && end.sender.may_be_kafkajs) done = after_markers(end.id, std::move(done));
+  if (!end.commit && (end.sender.may_be_kafkajs || end.sender.is_librdkafka_2)) done = after_markers(end.id, std::move(done));
   perform(core_.on_end(keep(std::move(done)), end, now()), false);
 }
 
-// The leaders close the client's connections when they write the markers (ProducerConnections), so it must not use them until then.
+// The leaders close KafkaJS's connections when they write the markers (ProducerConnections), so it must not use them until then.
+// librdkafka sends InitProducerId next, and would back off after CONCURRENT_TRANSACTIONS.
 TransactionShard::Done TransactionShard::after_markers(const std::string& id, Done done) {
   return [this, id, done = std::move(done)](TransactionAnswer answer) mutable {
     if (answer.error != ErrorCode::NONE || !core_.is_busy(id)) return done(answer);

@@ -54,7 +54,6 @@ void TransactionVerifier::ask(PartitionIndex state, const Verification& asked, F
   transaction.transactional_id = asked.id;
   transaction.producer_id = asked.producer.id;
   transaction.producer_epoch = asked.producer.epoch;
-  transaction.additions_min = asked.additions_min;
   transaction.verify_only = true;
   transaction.topics = topics;
   const std::vector<Transaction> transactions{transaction};

@@ -31,7 +31,7 @@ class TransactionVerifierTest : public ::testing::Test {
     topic_.on_view();
   }
   void verify() {
-    verifier_.verify({"id", {ProducerId(7), ProducerEpoch(4)}, {{"b", PartitionIndex(1)}, {"a", PartitionIndex(0)}, {"b", PartitionIndex(0)}}, 2},
+    verifier_.verify({"id", {ProducerId(7), ProducerEpoch(4)}, {{"b", PartitionIndex(1)}, {"a", PartitionIndex(0)}, {"b", PartitionIndex(0)}}},
                      [this](std::vector<ErrorCode> errors) { told_.push_back(std::move(errors)); });
     loop_.run_ready();
   }
@@ -63,7 +63,6 @@ TEST_F(TransactionVerifierTest, TheCoordinatorIsAskedAndItsWordGoesToTheRightPar
   const auto request = leader_.expect<AddPartitionsToTxnRequest>();
   ASSERT_EQ(request.transactions.size(), 1u);
   EXPECT_TRUE(request.transactions[0].verify_only);
-  EXPECT_EQ(request.transactions[0].additions_min, 2);
   EXPECT_EQ(request.transactions[0].transactional_id, "id");
   EXPECT_EQ(request.transactions[0].producer_id, ProducerId(7));
   EXPECT_EQ(request.transactions[0].producer_epoch, ProducerEpoch(4));

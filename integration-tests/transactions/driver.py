@@ -11,6 +11,8 @@ offsets               Adds NUMBER to the transaction as the group's offset of pa
 idempotent            Only Java and KafkaJS: creates a producer without transactions.
 init-one-retry        Only KafkaJS: like `init`, but a `send` fails after its second timeout.
 send-once             Only KafkaJS: like `send`, but it fails if the client has retried.
+init-keeping-connections  Only librdkafka: like `init`, with socket.max.fails=0.
+offsets-briefly       Only librdkafka: like `offsets`, with a timeout of 2 seconds.
 enqueue               Only Java: writes NUMBER without waiting. `send` does not wait for it.
 flush                 Only Java: waits for the enqueued records, and fails if one has failed.
 resume                Only Java: creates a producer that adopts the transaction of instance NUMBER.

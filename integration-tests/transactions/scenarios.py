@@ -167,6 +167,19 @@ def test_stalled_offsets(scenario: Scenario) -> None:
     scenario.end("commit", 3)
 
 
+def test_epoch_bump(scenario: Scenario) -> None:
+    """librdkafka bumps its epoch in an abort, so the next transaction does not even fail."""
+    scenario.check_offset()
+    scenario.run("init-keeping-connections begin send", 1)
+    stall = scenario.setup.proxy.stalls[scenario.name] = Stall(HELD_APIS["TxnOffsetCommit"])
+    scenario.expect_error("offsets-briefly", 1, "TIMED_OUT")
+    # The call must be resumed until it has failed for good.
+    scenario.expect_error("offsets", 1, "TIMED_OUT|_STATE")
+    scenario.end("abort", 1)
+    stall.has_ended = True
+    scenario.transact("commit", 2)
+
+
 def abort_stalled_send(scenario: Scenario, proxy: Proxy, api: str, number: int) -> Stall:
     proxy.stalls[scenario.name] = Stall(HELD_APIS[api])
     scenario.run("begin")
@@ -195,6 +208,11 @@ def test_omitted_abort(scenario: Scenario, has_produced: bool) -> None:
     # Transaction 4 has no records, because their sequence numbers would reveal the late batch.
     scenario.run("begin offsets commit", 4)
     scenario.check_records()
+    if not has_produced:
+        # The leader did not know the connection at the abort, so it has not closed it.
+        scenario.run("begin")
+        scenario.expect_error("send", 5, "invalid state")
+        scenario.run("abort")
     scenario.transact("commit", 5)
 
 
@@ -320,6 +338,8 @@ def list_tests(client: str, broker_count: int) -> Tests:
     tests: Tests = {f"{client}.outcomes": test_outcomes, f"{client}.fencing": test_fencing}
     if client.startswith("java"):
         tests[f"{client}.resumed-commit"] = test_resumed_commit
+    if client == "librdkafka":
+        tests["librdkafka.epoch-bump"] = test_epoch_bump
     if client == "kafkajs":
         tests["kafkajs.stalled-offsets"] = test_stalled_offsets
         tests["kafkajs.reused-sequence"] = test_reused_sequence

@@ -22,7 +22,6 @@ struct AddPartitionsToTxnRequest {
     ProducerEpoch producer_epoch{0};
     bool verify_only = false;
     Array<AddPartitionsToTxnTopic> topics;
-    int32_t additions_min = 0;  // With verify_only, the transaction must have had this many AddOffsetsToTxn requests for the partition.
   };
   Array<AddPartitionsToTxnTransaction> transactions;
   std::string_view v3_and_below_transactional_id;
@@ -41,7 +40,6 @@ inline void fields(Codec& c, AddPartitionsToTxnRequest::AddPartitionsToTxnTransa
   c.field(m.producer_epoch, "producer_epoch", since(4));
   c.field(m.verify_only, "verify_only", since(4));
   c.field(m.topics, "topics", since(4));
-  c.tag(m.additions_min, 31, "additions_min", since(4).or_dropped());
 }
 inline void fields(Codec& c, AddPartitionsToTxnRequest& m) {
   c.field(m.transactions, "transactions", since(4));

@@ -15,9 +15,10 @@ producers = {}
 def run_librdkafka(key: str, name: str, command: str, number: str) -> None:
     producer = producers.get(key)
     match command:
-        case "init":
+        case "init" | "init-keeping-connections":
             config = {"bootstrap.servers": BOOTSTRAP, "socket.timeout.ms": TIMEOUT_MS}
             config |= {"client.id": name, "transactional.id": name}
+            config |= {"socket.max.fails": 1 if command == "init" else 0}
             producers[key] = confluent_kafka.Producer(config)
             producers[key].init_transactions()
         case "send":
@@ -28,12 +29,12 @@ def run_librdkafka(key: str, name: str, command: str, number: str) -> None:
                 )
             producer.flush()
             assert errors == [None, None], errors
-        case "offsets":
+        case "offsets" | "offsets-briefly":
             consumer = confluent_kafka.Consumer({"group.id": name, "log_level": 0})
             group = consumer.consumer_group_metadata()
             consumer.close()
             offset = confluent_kafka.TopicPartition(name, 0, int(number))
-            producer.send_offsets_to_transaction([offset], group)
+            producer.send_offsets_to_transaction([offset], group, -1 if command == "offsets" else 2)
         case _:
             getattr(producer, f"{command}_transaction")()
 
