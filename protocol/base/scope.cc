@@ -23,14 +23,22 @@ Loop& Scope::loop() const {
 
 void Scope::post(Task task) const { loop().post(bind(std::move(task))); }
 
+void Scope::own(std::shared_ptr<void> owned) {
+  if (!is_closed()) owned_.push_back(std::move(owned));
+}
+
+void Scope::release(const void* owned) {
+  std::erase_if(owned_, [owned](const auto& each) { return each.get() == owned; });
+}
+
 void Scope::restart() {
   if (!is_closed()) ++*round_;
-  cancel_timers();
+  cancel_all();
 }
 
 void Scope::close() {
   *round_ = kClosed;
-  cancel_timers();
+  cancel_all();
 }
 
 uint64_t Scope::add_timer(MonoTime when, Task task) {
@@ -44,8 +52,9 @@ uint64_t Scope::add_timer(MonoTime when, Task task) {
 }
 
 // The destructor of a cancelled task may use this scope, or release the last owner of it.
-void Scope::cancel_timers() {
+void Scope::cancel_all() {
   Loop* const owner = loop_;
+  const auto ended = std::exchange(owned_, {});
   for (const auto& [key, timer] : std::exchange(timers_, {})) owner->cancel(timer);
 }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "protocol/base/loop.h"
 
@@ -84,6 +85,10 @@ class Scope {
     });
   }
 
+  // Keeps `owned` until the scope ends or release() is called. See spawn() in async.h.
+  void own(std::shared_ptr<void> owned);
+  void release(const void* owned);
+
   // Ends everything so far, for example when a session expires. Later callbacks run. A closed scope
   // stays closed.
   void restart();
@@ -95,11 +100,12 @@ class Scope {
   static constexpr uint64_t kClosed = 0;
 
   uint64_t add_timer(MonoTime when, Task task);
-  void cancel_timers();
+  void cancel_all();
 
   Loop* const loop_ = nullptr;
   const std::shared_ptr<std::atomic<uint64_t>> round_ = std::make_shared<std::atomic<uint64_t>>(1);
   std::map<uint64_t, Loop::TimerId> timers_;  // the pending ones, by a key that is never 0
+  std::vector<std::shared_ptr<void>> owned_;
   uint64_t last_key_ = 0;
 };
 
