@@ -1,11 +1,10 @@
 #include "coord/balance/balance_json.h"
 
 #include <array>
-#include <boost/json.hpp>
 #include <optional>
-#include <type_traits>
 #include <utility>
 
+#include "protocol/base/json_mapper.h"
 #include "protocol/base/json_object.h"
 
 namespace quokka {
@@ -143,109 +142,26 @@ constexpr BalanceState last_of(BalanceState) { return BalanceState::blocked; }
 constexpr MoveReason last_of(MoveReason) { return MoveReason::leader; }
 constexpr Obstacle last_of(Obstacle) { return Obstacle::deleting; }
 
-template <class T>
-constexpr bool kIsList = false;
-template <class T>
-constexpr bool kIsList<std::vector<T>> = true;
-template <class T>
-constexpr bool kIsList<std::set<T>> = true;
-
-template <class T>
-json::value write(T& value) {
-  if constexpr (std::is_enum_v<T>) {
-    return json::string(name(value));
-  } else if constexpr (std::is_same_v<T, BrokerId>) {
-    return value.value;
-  } else if constexpr (std::is_integral_v<T>) {
-    return value;
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    return json::string(value);
-  } else if constexpr (kIsList<T>) {
-    json::array list;
-    for (auto each : value) list.push_back(write(each));
-    return list;
-  } else {
-    json::object object;
-    auto add = [&](const char* key, auto& field) { object[key] = write(field); };
-    members(add, value);
-    return object;
+struct Schema {
+  static void visit(auto& value, auto f) { members(f, value); }
+  template <class Enum, size_t kLast = static_cast<size_t>(last_of(Enum()))>
+  static auto names(Enum) {
+    std::array<std::string_view, kLast + 1> all;
+    for (size_t i = 0; i <= kLast; ++i) all[i] = name(static_cast<Enum>(i));
+    return all;
   }
-}
-
-class Reader {
- public:
-  explicit Reader(bool is_strict) : is_strict_(is_strict) {}
-
-  // The first key that is invalid. It is "" if the whole document is.
-  const std::string& bad_key() const { return bad_key_; }
-
-  template <class T>
-  bool read(const json::value& from, T& value) {
-    if constexpr (std::is_enum_v<T>) {
-      return read_name(from, value);
-    } else if constexpr (std::is_same_v<T, BrokerId>) {
-      return read(from, value.value);
-    } else if constexpr (std::is_same_v<T, bool>) {
-      if (from.is_bool()) value = from.get_bool();
-      return from.is_bool();
-    } else if constexpr (std::is_integral_v<T>) {
-      if (!from.is_int64() || !std::in_range<T>(from.get_int64())) return false;
-      value = static_cast<T>(from.get_int64());
-      return true;
-    } else if constexpr (std::is_same_v<T, std::string>) {
-      if (from.is_string()) value = std::string_view(from.get_string());
-      return from.is_string();
-    } else if constexpr (kIsList<T>) {
-      if (!from.is_array()) return false;
-      for (const json::value& each : from.get_array()) {
-        typename T::value_type element{};
-        if (!read(each, element)) return false;
-        value.insert(value.end(), std::move(element));
-      }
-      return true;
-    } else {
-      return from.is_object() && read_members(from.get_object(), value);
-    }
-  }
-
-  template <class T>
-  bool read_members(const json::object& object, T& value) {
-    for (const json::key_value_pair& member : object) {
-      std::optional<bool> is_valid;
-      auto take = [&](std::string_view key, auto& field) {
-        if (key == std::string_view(member.key())) is_valid = read(member.value(), field);
-      };
-      members(take, value);
-      if (is_valid.value_or(!is_strict_)) continue;
-      if (bad_key_.empty()) bad_key_ = std::string_view(member.key()).substr(0, 100);
-      return false;
-    }
-    return true;
-  }
-
- private:
-  template <class T>
-  bool read_name(const json::value& from, T& value) {
-    for (int i = 0; from.is_string() && i <= static_cast<int>(last_of(value)); ++i) {
-      value = static_cast<T>(i);
-      if (name(value) == std::string_view(from.get_string())) return true;
-    }
-    return false;
-  }
-
-  const bool is_strict_;
-  std::string bad_key_;
+  static std::string_view text(std::string_view bytes) { return bytes; }
 };
 
 template <class T>
 Result<T> parse(std::string_view text, const std::string& subject, bool is_strict) {
-  const std::optional<json::object> document = parse_json_object(text);
+  std::optional<json::object> document = parse_json_object(text);
   if (!document) return invalid_request(subject + " is not a JSON object.");
   T value;
-  Reader reader(is_strict);
-  if (reader.read_members(*document, value)) return value;
-  return invalid_request(subject + " has an unknown key or an invalid value: " + reader.bad_key() +
-                         ".");
+  json_mapper::Reader<Schema> reader(is_strict);
+  if (reader.read(json::value(*std::move(document)), value)) return value;
+  return invalid_request(subject + " has an unknown key or an invalid value: " +
+                         reader.bad_path().back().substr(0, 100) + ".");
 }
 
 template <class T>
@@ -260,7 +176,7 @@ Result<T> parse_znode(std::string_view text, std::string_view path) {
 
 template <class T>
 std::string serialize(T value) {
-  return json::serialize(write(value));
+  return json::serialize(json_mapper::write<Schema>(value));
 }
 
 }  // namespace

@@ -1,11 +1,9 @@
 #include "coord/link/link_json.h"
 
 #include <array>
-#include <boost/json.hpp>
-#include <type_traits>
 #include <utility>
 
-#include "protocol/base/hex_text.h"
+#include "protocol/base/json_mapper.h"
 #include "protocol/base/json_object.h"
 #include "protocol/base/untrusted_text.h"
 
@@ -35,20 +33,10 @@ constexpr auto names_of(PartitionPhase) {
                "sealed");
 }
 
-// Marks a member that may hold any bytes.
-template <class Member>
-struct Raw {
-  Member member;
-};
-
-// Each `fields` passes the key and the member pointer of every field to `f`.
-#define FIELD(member) f(#member, &Type::member)
-#define RAW_FIELD(member) f(#member, Raw<decltype(&Type::member)>{&Type::member})
-#define FIELDS(Struct, ...)              \
-  void fields(const Struct*, auto&& f) { \
-    using Type = Struct;                 \
-    __VA_ARGS__;                         \
-  }
+#define FIELD(member) f(#member, value.member, initial.member)
+#define RAW_FIELD(member) f(#member, json_mapper::Raw(value.member))
+#define FIELDS(Struct, ...) \
+  void fields([[maybe_unused]] const Struct& initial, auto& value, auto& f) { __VA_ARGS__; }
 FIELDS(ForcedAbort, FIELD(partition), FIELD(producer_id), FIELD(first_offset))
 FIELDS(Promotion, FIELD(is_failover), FIELD(lag_records), FIELD(lag_at_ms), FIELD(aborted_count),
        FIELD(aborted), FIELD(at_ms))
@@ -99,137 +87,19 @@ FIELDS(LinksReport, FIELD(links), FIELD(steps), FIELD(warnings), FIELD(selected_
 #undef RAW_FIELD
 #undef FIELD
 
-template <class T, template <class...> class Template>
-constexpr bool kIs = false;
-template <template <class...> class Template, class... Arguments>
-constexpr bool kIs<Template<Arguments...>, Template> = true;
-
-template <class T>
-constexpr bool kHasNames = requires(T value) {
-  names_of(value);
+struct Schema {
+  template <class T>
+  static void visit(T& value, auto f) {
+    static const T initial{};
+    fields(initial, value, f);
+  }
+  static auto names(auto value) -> decltype(names_of(value)) { return names_of(value); }
+  static std::string text(string_view bytes) { return unambiguous_utf8(bytes); }
 };
 
 template <class T>
-bool is_default(const T& value, const T& initial) {
-  if constexpr (kIs<T, std::optional>)
-    return !value;
-  else if constexpr (requires { value.empty(); })
-    return value.empty();
-  else if constexpr (std::equality_comparable<T>)
-    return value == initial;
-  else
-    return false;
-}
-
-template <class T>
-json::value write(const T& value, bool has_defaults) {
-  if constexpr (std::is_integral_v<T>) {
-    return value;
-  } else if constexpr (kHasNames<T>) {
-    return json::string(names_of(value).at(static_cast<size_t>(value)));
-  } else if constexpr (std::is_enum_v<T>) {
-    return static_cast<int>(value);
-  } else if constexpr (std::is_same_v<T, Uuid>) {
-    return json::string(value.str());
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    return json::string(unambiguous_utf8(value));
-  } else if constexpr (kIs<T, std::optional>) {
-    return value ? write(*value, has_defaults) : json::value();
-  } else if constexpr (kIs<T, std::vector>) {
-    json::array array;
-    for (const auto& each : value) array.push_back(write(each, has_defaults));
-    return array;
-  } else if constexpr (kIs<T, std::map>) {
-    json::object object;
-    for (const auto& [key, each] : value) object[key] = write(each, has_defaults);
-    return object;
-  } else {
-    static const T initial{};
-    json::object object;
-    fields(&value, [&](const char* key, auto member) {
-      if constexpr (kIs<decltype(member), Raw>)
-        object[key] = percent_encoded(value.*member.member, "-_.:*=, ");
-      else if (has_defaults || !is_default(value.*member, initial.*member))
-        object[key] = write(value.*member, has_defaults);
-    });
-    return object;
-  }
-}
-
-bool percent_decode(std::string& text) {
-  std::string bytes;
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      bytes += text[at];
-      continue;
-    }
-    const std::optional<uint32_t> byte = hex_number_in(string_view(text).substr(at + 1, 2));
-    if (!byte) return false;
-    bytes += static_cast<char>(*byte);
-    at += 2;
-  }
-  text = std::move(bytes);
-  return true;
-}
-
-template <class T>
-bool read_scalar(const json::value& from, T& value) {
-  const string_view text = from.is_string() ? string_view(from.get_string()) : string_view();
-  if constexpr (std::is_same_v<T, bool>) {
-    value = from.is_bool() && from.get_bool();
-    return from.is_bool();
-  } else if constexpr (kHasNames<T>) {
-    const auto all = names_of(value);
-    const auto found = std::ranges::find(all, text);
-    if (found != all.end()) value = static_cast<T>(found - all.begin());
-    return found != all.end();
-  } else if constexpr (std::is_same_v<T, Uuid>) {
-    const std::optional<Uuid> id = Uuid::parse(text);
-    value = id.value_or(Uuid());
-    return id.has_value();
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    value = text;
-    return from.is_string();
-  } else {
-    if (!from.is_int64()) return false;
-    value = static_cast<T>(from.get_int64());
-    return static_cast<int64_t>(value) == from.get_int64();
-  }
-}
-
-// On failure, `path` names the field.
-template <class T>
-bool read(const json::value& from, T& value, std::string& path) {
-  if constexpr (std::is_scalar_v<T> || std::is_same_v<T, Uuid> || std::is_same_v<T, std::string>) {
-    return read_scalar(from, value);
-  } else if constexpr (kIs<T, std::optional>) {
-    return from.is_null() || read(from, value.emplace(), path);
-  } else if constexpr (kIs<T, std::vector>) {
-    return from.is_array() && std::ranges::all_of(from.get_array(), [&](const json::value& each) {
-             return read(each, value.emplace_back(), path);
-           });
-  } else if constexpr (kIs<T, std::map>) {
-    return from.is_object() && std::ranges::all_of(from.get_object(), [&](const auto& each) {
-             return read(each.value(), value[std::string(each.key())], path);
-           });
-  } else {
-    bool is_valid = from.is_object();
-    fields(&value, [&](const char* key, auto member) {
-      const json::value* found = is_valid ? from.get_object().if_contains(key) : nullptr;
-      if (found == nullptr) return;
-      if constexpr (kIs<decltype(member), Raw>)
-        is_valid = read(*found, value.*member.member, path) && percent_decode(value.*member.member);
-      else
-        is_valid = read(*found, value.*member, path);
-      if (!is_valid) path = key + (path.empty() ? "" : "." + path);
-    });
-    return is_valid;
-  }
-}
-
-template <class T>
 std::string document_of(const T& value, bool has_defaults = false) {
-  json::value document = write(value, has_defaults);
+  json::value document = json_mapper::write<Schema>(value, has_defaults);
   document.get_object()["version"] = kFormatVersion;
   return json::serialize(document);
 }
@@ -242,8 +112,10 @@ Result<T> parse(string_view text, const std::string& what) {
   if (version == nullptr || *version != kFormatVersion)
     return invalid_request(what + " does not have version 1. It may come from a later release.");
   T value;
+  json_mapper::Reader<Schema> reader;
+  if (reader.read(json::value(*std::move(object)), value)) return value;
   std::string path;
-  if (read(json::value(*std::move(object)), value, path)) return value;
+  for (const std::string& key : reader.bad_path()) path += (path.empty() ? "" : ".") + key;
   return invalid_request(what + " has an invalid field " + path + ".");
 }
 
