@@ -103,7 +103,7 @@ LIBRARIES = [
     (re.compile(r"^pugi"), re.compile(r"^protocol/objects/s3/xml_element\.cc$")),
     (re.compile(r"^xxhash"), re.compile(r"^protocol/records/compression(_test)?\.cc$")),
     (re.compile(r"^boost/(asio|beast)"), re.compile(r"^(broker/(net|admin)|protocol/client|tools|integration-tests)/")),
-    (re.compile(r"^boost/json"), re.compile(r"\.cc$")),
+    (re.compile(r"^boost/json"), re.compile(r"\.cc$|^protocol/base/json_mapper\.h$")),
     (re.compile(r"^openssl/"), re.compile(r"^(broker|protocol)/security/.*(\.cc|_for_test\.h)$")),
     (re.compile(r"^(gssapi|krb5)"), re.compile(r"^protocol/security/gssapi\.cc$")),
     (re.compile(r"^librdkafka/"), re.compile(r"^integration-tests/")),
