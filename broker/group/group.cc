@@ -240,7 +240,7 @@ std::vector<TopicPartition> Group::expired_offsets(GroupTime now, int64_t retent
     if (is_stable_consumer && is_subscribed_to(partition.topic)) continue;
     const OffsetRecord& record = offset.record;
     int64_t kept_since = is_empty ? state_timestamp_ms.value_or(record.commit_timestamp_ms) : record.commit_timestamp_ms;
-    if (consumer) kept_since = std::max(kept_since, record.commit_timestamp_ms);
+    if (consumer || record.is_copied) kept_since = std::max(kept_since, record.commit_timestamp_ms);
     const bool is_over = record.expire_timestamp_ms ? now.wall.ms >= *record.expire_timestamp_ms : now.wall.ms - kept_since >= retention_ms;
     if (is_over && !(guard_on("H54 b") && has_open_offset(partition))) expired.push_back(partition);
   }

@@ -21,12 +21,34 @@ void for_each_offset_of(AnyGroup& group, F f) {
   }
 }
 
+bool is_conditional_without_member(const OffsetCommit& commit) {
+  const auto is_conditional = [](const auto& each) { return each.expected.has_value(); };
+  return commit.generation < 0 && !commit.partitions.empty() &&
+         std::ranges::all_of(commit.partitions, is_conditional);
+}
+
+// Records are applied when they are appended, so this also sees the commits that are in flight.
+bool has_expected_offset(const Group& group, const OffsetCommit::Partition& wanted) {
+  if (group.has_open_offset(wanted.partition)) return false;
+  const FetchedOffset& expected = *wanted.expected;
+  const auto found = group.offsets.find(wanted.partition);
+  if (found == group.offsets.end() || found->second.is_obsolete) return expected.offset == -1;
+  const OffsetRecord& stored = found->second.record;
+  // A fetch hides the offsets of a replaced topic before they are marked as obsolete.
+  if (expected.offset == -1 && !stored.topic_id.is_zero() && !wanted.record.topic_id.is_zero() &&
+      stored.topic_id != wanted.record.topic_id)
+    return true;
+  return stored.offset == expected.offset && stored.is_copied == expected.is_copied &&
+         expected.committed_at == WallTime{stored.commit_timestamp_ms};
+}
+
 }  // namespace
 
 ErrorCode GroupOffsets::check_commit(const Group& group, const OffsetCommit& commit) const {
   if (group.is(GroupState::DEAD)) return ErrorCode::COORDINATOR_NOT_AVAILABLE;
   // Consumers that assign partitions themselves, and tools, commit without a generation while the group has no members.
   if (commit.generation < 0 && group.is(GroupState::EMPTY)) return ErrorCode::NONE;
+  if (is_conditional_without_member(commit)) return ErrorCode::NONE;
   // In a transaction the epoch of the producer fences as well, and old clients send no member id.
   if (commit.generation < 0 && commit.member.member_id.empty() && !commit.member.instance_id)
     return commit.transaction ? ErrorCode::NONE : ErrorCode::UNKNOWN_MEMBER_ID;
@@ -61,7 +83,8 @@ GroupOffsets::Committed GroupOffsets::on_commit(const OffsetCommit& commit, Grou
   if (group == nullptr && commit.generation >= 0 && !commit.transaction) return refuse(ErrorCode::ILLEGAL_GENERATION);
   if (group == nullptr) group = &groups_.find_or_create(commit.group, now);
   if (const ErrorCode error = check_commit(*group, commit); error != ErrorCode::NONE) return refuse(error);
-  if (!group->is(GroupState::EMPTY) && !group->consumer && !commit.transaction)
+  const bool is_outsider = !group->is(GroupState::EMPTY) && is_conditional_without_member(commit);
+  if (!group->is(GroupState::EMPTY) && !group->consumer && !commit.transaction && !is_outsider)
     rebalance_.extend_session(*group, group->member(commit.member.member_id), now);
 
   GroupWrite write;
@@ -71,6 +94,11 @@ GroupOffsets::Committed GroupOffsets::on_commit(const OffsetCommit& commit, Grou
     const OffsetCommit::Partition& each = commit.partitions[i];
     if (utf16_length(each.record.metadata) > static_cast<size_t>(settings_.offset_metadata_bytes_max)) {
       committed.partitions[i] = ErrorCode::OFFSET_METADATA_TOO_LARGE;
+    } else if (is_outsider &&
+               (!group->is_consumer_group() || group->is_subscribed_to(each.partition.topic))) {
+      committed.partitions[i] = ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC;
+    } else if (each.expected && !has_expected_offset(*group, each)) {
+      committed.partitions[i] = ErrorCode::UNSTABLE_OFFSET_COMMIT;
     } else {
       write.records.push_back({commit.group, each.partition, each.record, std::nullopt});
       if (!write.transaction) continue;
@@ -106,6 +134,7 @@ std::vector<FetchedOffset> GroupOffsets::fetch(const std::string& group_id, cons
         each.committed_at = WallTime{found->second.record.commit_timestamp_ms};
         each.read_per_second = found->second.read_per_second();
         each.topic_id = found->second.record.topic_id;
+        each.is_copied = found->second.record.is_copied;
       }
     }
     fetched.push_back(std::move(each));

@@ -2,6 +2,7 @@
 
 #include "broker/group/consumer/consumer_records.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "protocol/records/stored/group_metadata.h"
@@ -18,6 +19,7 @@ constexpr int16_t kOffsetValueVersion = 3, kExpiringOffsetValueVersion = 1, kGro
 // stop older brokers and tools from reading it.
 constexpr std::string_view kTopicIdHeader = "topic_id";
 constexpr size_t kTopicIdHeaderBytes = 16;
+constexpr std::string_view kCopiedHeader = "copied";  // Its value is empty.
 
 std::vector<uint8_t> offset_value(const OffsetRecord& record) {
   OffsetCommitValue value;
@@ -134,6 +136,8 @@ JournalEntry encode_group_record(const StoredGroupRecord& record, bool has_stati
     entry.key = versioned(key, kOffsetKeyVersion);
     if (record.offset) entry.value = offset_value(*record.offset);
     if (record.offset && !record.offset->topic_id.is_zero()) entry.headers.push_back(topic_id_header(record.offset->topic_id));
+    if (record.offset && record.offset->is_copied)
+      entry.headers.push_back({std::string(kCopiedHeader), {}});
   } else {
     GroupMetadataKey key;
     key.group = record.group;
@@ -165,6 +169,7 @@ Result<std::optional<StoredGroupRecord>> decode_group_record(Bytes key, std::opt
     if (!offset) return offset.error();
     record.offset = *std::move(offset);
     record.offset->topic_id = topic_id_in(headers);
+    record.offset->is_copied = std::ranges::count(headers, kCopiedHeader, &HeaderView::key) > 0;
     return std::optional(std::move(record));
   }
   if (*version != kGroupKeyVersion) return std::optional<StoredGroupRecord>();

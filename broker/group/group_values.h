@@ -115,6 +115,7 @@ struct OffsetRecord {
   int64_t commit_timestamp_ms = 0;
   std::optional<int64_t> expire_timestamp_ms;  // set by old clients (retention time of OffsetCommit 2 to 4)
   TopicId topic_id{};                          // of the topic at the time of the commit; zero if unknown, as in Kafka's records
+  bool is_copied = false;                      // A link has copied it from another cluster.
 
   bool operator==(const OffsetRecord&) const = default;
 };
@@ -183,19 +184,6 @@ struct GroupEffects {
   std::vector<GroupMemberKey> removed{};  // classic members that a stored record may still list
 };
 
-struct OffsetCommit {
-  struct Partition {
-    TopicPartition partition;
-    OffsetRecord record;
-  };
-  std::string group;
-  MemberIdentity member;
-  int32_t generation = -1;            // or the member epoch of the consumer protocol
-  bool knows_member_epochs = true;    // the version of the request supports member epochs
-  std::vector<Partition> partitions;  // each once
-  std::optional<OffsetTransaction> transaction{};  // the offsets count when it is committed
-};
-
 struct FetchedOffset {
   TopicPartition partition;
   int64_t offset = -1;  // -1: none
@@ -205,6 +193,24 @@ struct FetchedOffset {
   std::optional<WallTime> committed_at{};
   std::optional<double> read_per_second{};  // by the commits of about the last minute
   TopicId topic_id{};                       // as in OffsetRecord
+  bool is_copied = false;                   // as in OffsetRecord
+};
+
+struct OffsetCommit {
+  struct Partition {
+    TopicPartition partition;
+    OffsetRecord record;
+    // If set, the result is UNSTABLE_OFFSET_COMMIT unless the stored offset (-1 for none), its
+    // commit time and is_copied equal these, and no open transaction has an offset. If all
+    // partitions have it, the group may have members. Their topics get GROUP_SUBSCRIBED_TO_TOPIC.
+    std::optional<FetchedOffset> expected{};
+  };
+  std::string group;
+  MemberIdentity member;
+  int32_t generation = -1;            // or the member epoch of the consumer protocol
+  bool knows_member_epochs = true;    // the version of the request supports member epochs
+  std::vector<Partition> partitions;  // each once
+  std::optional<OffsetTransaction> transaction{};  // the offsets count when it is committed
 };
 
 // The member that fetches offsets (OffsetFetch from version 9 on). Clients that are no member send no id and the epoch -1.

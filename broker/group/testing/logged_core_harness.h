@@ -55,7 +55,7 @@ class LoggedCoreHarness {
   // As a broker would that reads it.
   void apply(const StoredGroupRecord& record, size_t at) {
     const JournalEntry entry = encode_group_record(record);
-    const auto decoded = decode_group_record(entry.key, entry.value ? std::optional<Bytes>(*entry.value) : std::nullopt);
+    const auto decoded = decode_group_record(entry.key, entry.value ? std::optional<Bytes>(*entry.value) : std::nullopt, entry.header_views());
     ASSERT_TRUE(decoded.ok() && *decoded);
     ASSERT_EQ(**decoded, record);
     core.apply(**decoded, Offset(static_cast<int64_t>(at)), ProducerId(), now());
