@@ -126,7 +126,7 @@ Status ShareGroupCore::check_join(const ShareHeartbeat& beat, const ShareGroup* 
                      std::to_string(settings_.members_max) + " members (group.share.max.size)."};
   }
   if (group == nullptr) return check_room_for_group();
-  // An administrator's job needs the group to stay empty.
+  // The member must not read a topic whose state an administrator or a link is changing.
   if (group->job != ShareGroup::Job::none && group->job != ShareGroup::Job::background)
     return share_core::busy(beat.group);
   return {};
@@ -160,6 +160,9 @@ Result<ShareGroupEffects> ShareGroupCore::on_heartbeat(const ShareHeartbeat& bea
     return effects;
   }
   extend_session(beat.group, *group, member, now.mono);
+  if (group->job == ShareGroup::Job::copy_offsets && beat.topics &&
+      *beat.topics != member.subscription->topics)
+    return share_core::busy(beat.group);
   share_core::subscribe(beat, &*member.subscription, group->epoch, effects);
   return effects;
 }
@@ -183,7 +186,7 @@ ShareHeartbeatReply ShareGroupCore::reply_to(const ShareHeartbeat& beat,
   int32_t interval_ms = settings_.timing_of(beat.group).heartbeat_interval_ms;
   if ((group.failed_jobs > 0 || group.retry_at) && member.target.empty())
     interval_ms = std::min(interval_ms, share_core::kRetryingIntervalMs);
-  if (group.failed_jobs == 0 && group.job != ShareGroup::Job::none)
+  if (group.failed_jobs == 0 && group.job == ShareGroup::Job::background)
     interval_ms = std::min(interval_ms, share_core::kInitializingIntervalMs);
   reply.heartbeat_interval_ms = interval_ms;
   return reply;
@@ -204,11 +207,11 @@ void ShareGroupCore::extend_session(const std::string& id, ShareGroup& group,
 
 // --- Administration
 
-Result<ShareGroup*> ShareGroupCore::idle_group(const std::string& id) {
+Result<ShareGroup*> ShareGroupCore::idle_group(const std::string& id, bool may_have_members) {
   if (id.empty()) return Error{ErrorCode::INVALID_GROUP_ID, "The group id is empty."};
   const auto found = groups_.find(id);
   if (found == groups_.end()) return share_core::not_found(id);
-  if (!found->second.members.empty()) {
+  if (!may_have_members && !found->second.members.empty()) {
     return Error{ErrorCode::NON_EMPTY_GROUP, "The share group " + shown_group_id(id) +
                                                  " is not empty. Stop its consumers first."};
   }
@@ -220,7 +223,7 @@ Result<ShareGroupCore::Change> ShareGroupCore::on_alter_offsets(const ShareOffse
                                                                 ShareGroupTime now) {
   const CheckedEvent event(*this);
   if (topics_.revision() == 0) return share_core::no_metadata();
-  const Result<ShareGroup*> group = idle_group(change.group);
+  const Result<ShareGroup*> group = idle_group(change.group, !change.mirrored_since_ms.empty());
   if (group) return jobs_.alter_offsets(**group, change, now);
   if (group.code() != ErrorCode::GROUP_ID_NOT_FOUND) return group.error();
   if (change.why_not_offered) return invalid_request(*change.why_not_offered);
@@ -379,10 +382,12 @@ void ShareGroupCore::check_invariants() const {
   for (const auto& [id, group] : groups_) {
     if (group.wake_at) ++waking;
     QUOKKA_CHECK(!group.wake_at || due_.contains({*group.wake_at, id}), "a timer is lost");
-    QUOKKA_CHECK(group.has_records || group.job == ShareGroup::Job::alter_offsets,
+    QUOKKA_CHECK(group.has_records || group.job == ShareGroup::Job::alter_offsets ||
+                     group.job == ShareGroup::Job::copy_offsets,
                  "a group has neither records nor the job that creates it");
     QUOKKA_CHECK(group.members.empty() || group.job == ShareGroup::Job::none ||
-                     group.job == ShareGroup::Job::background,
+                     group.job == ShareGroup::Job::background ||
+                     group.job == ShareGroup::Job::copy_offsets,
                  "a group has members during an administrator's job");
     // Compaction can reorder the records, so the rest holds only for a complete log.
     if (is_loading_) continue;

@@ -71,7 +71,7 @@ class ShareGroupCore {
  private:
   Status check_room_for_group() const;
   Status check_join(const ShareHeartbeat& beat, const ShareGroup* group) const;
-  Result<ShareGroup*> idle_group(const std::string& id);
+  Result<ShareGroup*> idle_group(const std::string& id, bool may_have_members = false);
   void extend_session(const std::string& id, ShareGroup& group, ShareGroup::Member& member,
                       MonoTime now);
   void erase(const std::string& id);

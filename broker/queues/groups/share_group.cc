@@ -58,7 +58,9 @@ void ShareGroup::leave_cohort(const std::string& member_id, const Member& member
   const auto cohort = cohorts.find(member.subscription->topics);
   cohort->second.members.erase(member_id);
   cohort->second.needs_target = needs_targets = true;
-  if (cohort->second.members.empty()) cohorts.erase(cohort);
+  if (!cohort->second.members.empty()) return;
+  cohorts.erase(cohort);
+  may_need_job = true;
 }
 
 void ShareGroup::set_needs_targets(bool needed) {

@@ -59,7 +59,7 @@ struct ShareGroup {
   uint64_t rebalances = 0;   // since the load
 
   // --- The work on share state (ShareStateJobs)
-  enum class Job { none, background, alter_offsets, delete_offsets, delete_group };
+  enum class Job { none, background, alter_offsets, copy_offsets, delete_offsets, delete_group };
   Job job = Job::none;
   bool may_need_job = true;
   int32_t failed_jobs = 0;           // in a row

@@ -28,9 +28,10 @@ class ShareStateJobs {
   void on_state_epoch(int32_t epoch) { state_epoch_ = std::max(state_epoch_, epoch); }
 
   // Begins a job if subscribed partitions lack state, or if topics are marked for deletion.
+  // It also records which topics are in use.
   void begin_background(ShareGroup& group, ShareGroupTime now, ShareGroupEffects& effects);
 
-  // --- These need a group without members and without a job.
+  // --- These need a group without a job, and without members unless a link makes the change.
   Change alter_offsets(ShareGroup& group, const ShareOffsetsChange& change, ShareGroupTime now);
   Change delete_offsets(ShareGroup& group, const std::vector<std::string>& topics) const;
   static Change delete_group(ShareGroup& group);
@@ -42,7 +43,7 @@ class ShareStateJobs {
                                    const std::vector<Status>& results, MonoTime now);
 
  private:
-  int32_t next_state_epoch(WallTime now);
+  int32_t next_state_epoch(int32_t above, WallTime now);
 
   const GroupTopics& topics_;
   int32_t state_epoch_ = 0;  // the highest one in this shard

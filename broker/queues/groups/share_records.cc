@@ -10,6 +10,28 @@ namespace share_records {
 namespace {
 
 constexpr std::string_view kStateEpochHeader = "state_epoch";
+constexpr std::string_view kUsedUntilHeader = "used_until";
+constexpr size_t kUsedUntilEntryBytes = 24;
+
+std::vector<uint8_t> write_used_until(const ShareGroupState& state) {
+  std::vector<uint8_t> bytes(state.topics.size() * kUsedUntilEntryBytes);
+  uint8_t* at = bytes.data();
+  for (const auto& [id, topic] : state.topics) {
+    store_be<uint64_t>(at, id.high);
+    store_be<uint64_t>(at + 8, id.low);
+    store_be<int64_t>(at + 16, topic.used_until_ms);
+    at += kUsedUntilEntryBytes;
+  }
+  return bytes;
+}
+
+void read_used_until(Bytes bytes, ShareGroupState& state) {
+  for (; bytes.size() >= kUsedUntilEntryBytes; bytes = bytes.subspan(kUsedUntilEntryBytes)) {
+    const uint8_t* at = bytes.data();
+    const auto topic = state.topics.find({load_be<uint64_t>(at), load_be<uint64_t>(at + 8)});
+    if (topic != state.topics.end()) topic->second.used_until_ms = load_be<int64_t>(at + 16);
+  }
+}
 
 // Owns the arrays of a message while it is encoded.
 using IndexLists = std::deque<std::vector<PartitionIndex>>;
@@ -121,6 +143,7 @@ struct Format<ShareTopicsRecord> {
     const auto topic_of = [&made](const auto& stored_topic) -> ShareTopicState& {
       ShareTopicState& topic = made.topics[stored_topic.topic_id];
       topic.name = stored_topic.topic_name;
+      topic.used_until_ms = ShareTopicState::kInUse;
       return topic;
     };
     for (const auto& each : value.initializing_topics)
@@ -158,8 +181,9 @@ Result<DecodedShareGroupRecord> read_record(const JournalRecord& from) {
   }
   if constexpr (std::is_same_v<Record, ShareTopicsRecord>) {
     for (const HeaderView& header : from.headers) {
-      if (record.value && header.key == kStateEpochHeader && header.value &&
-          header.value->size() == sizeof(int32_t))
+      if (!record.value || !header.value) continue;
+      if (header.key == kUsedUntilHeader) read_used_until(*header.value, *record.value);
+      if (header.key == kStateEpochHeader && header.value->size() == sizeof(int32_t))
         record.value->state_epoch = load_be<int32_t>(header.value->data());
     }
   }
@@ -184,6 +208,8 @@ JournalEntry encode_share_group_record(const std::string& group, const ShareGrou
     std::vector<uint8_t> epoch(sizeof(int32_t));
     store_be<int32_t>(epoch.data(), topics->value->state_epoch);
     entry.headers.push_back({std::string(share_records::kStateEpochHeader), std::move(epoch)});
+    entry.headers.push_back({std::string(share_records::kUsedUntilHeader),
+                             share_records::write_used_until(*topics->value)});
   }
   return entry;
 }

@@ -1,8 +1,12 @@
 // The records of share groups in __consumer_offsets, in Kafka's format (key types 10 to 15).
 //
-// A record of type 15 has two additions that Kafka tolerates. The record header `state_epoch`
+// A record of type 15 has three additions that Kafka tolerates. The record header `state_epoch`
 // (int32) has ShareGroupState::state_epoch. A topic in DeletingTopics is also in
-// InitializingTopics, because the partitions of a deleted topic cannot be looked up.
+// InitializingTopics, because the partitions of a deleted topic cannot be looked up. The record
+// header `used_until` has ShareTopicState::used_until_ms. Release 0.4.0 omits it, so the topics of
+// its records count as used until they are loaded.
+//
+//   used_until := (topic_id:uuid used_until_ms:int64)*
 #pragma once
 
 #include <string>

@@ -64,6 +64,13 @@ class ShareGroupShardTest : public testing::Test,
         {group_, {{{"t", PartitionIndex(partition)}, Offset(offset)}}, std::nullopt}, changed());
     return settled();
   }
+  // Makes the change of a link.
+  ErrorCode copy(int64_t offset, int64_t since_ms = 0) {
+    shard_.alter_offsets(
+        {group_, {{{"t", PartitionIndex(0)}, Offset(offset)}}, std::nullopt, {{"t", since_ms}}},
+        changed());
+    return settled();
+  }
   ErrorCode delete_group() {
     shard_.delete_group(group_, changed());
     return settled();
@@ -250,6 +257,52 @@ TEST_F(ShareGroupShardTest, AdministrationAndMembersExcludeEachOther) {
   EXPECT_EQ(settled(), ErrorCode::NONE);
   EXPECT_EQ(join("a"), ErrorCode::NONE);
   EXPECT_EQ(state(0).start_offset, Offset(7));
+}
+
+TEST_F(ShareGroupShardTest, ALinkLeavesATopicThatWasUsedSinceItBecameAMirror) {
+  ASSERT_EQ(copy(3), ErrorCode::NONE);
+  reload();
+  ASSERT_EQ(copy(4), ErrorCode::NONE);
+  join("a");
+  loop_.advance(Duration::seconds(2));
+  const int64_t left_ms = loop_.wall_now().ms;
+  EXPECT_EQ(copy(5, left_ms), ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC);
+  leave("a");
+  loop_.advance(Duration::seconds(2));
+  reload();
+  EXPECT_EQ(copy(5, left_ms), ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC);
+  EXPECT_EQ(state(0).start_offset, Offset(4));
+  EXPECT_EQ(copy(5, left_ms + 1), ErrorCode::NONE);
+  ASSERT_EQ(alter(1, 2), ErrorCode::NONE);
+  EXPECT_EQ(copy(6, left_ms + 1), ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC);
+  shard_.delete_offsets(group_, {"t"}, changed());
+  ASSERT_EQ(settled(), ErrorCode::NONE);
+  EXPECT_EQ(copy(6), ErrorCode::NONE);
+}
+
+TEST_F(ShareGroupShardTest, ALinkCopiesBesideTheMembersOfOtherTopics) {
+  topics_.set("u", 1);
+  join("a", {"u"});
+  store_.holds = true;
+  EXPECT_EQ(copy(3), kPending);
+  EXPECT_EQ(beat("a"), ErrorCode::NONE);
+  EXPECT_EQ(beat("a", Topics{"t"}), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
+  store_.release();
+  EXPECT_EQ(settled(), ErrorCode::NONE);
+  EXPECT_EQ(state(0).start_offset, Offset(3));
+}
+
+TEST_F(ShareGroupShardTest, StateOfAnEarlierReleaseCountsAsUsedUntilItIsLoaded) {
+  ASSERT_EQ(copy(3), ErrorCode::NONE);
+  JournalEntry old =
+      encode_share_group_record("g", ShareTopicsRecord{shard_.groups().at("g").state});
+  old.headers.pop_back();
+  journal_.append({old}, {}, [](ErrorCode) {});
+  reload();
+  loop_.advance(Duration::seconds(1));
+  loop_.advance(Duration::seconds(1));
+  EXPECT_EQ(copy(4), ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC);
+  EXPECT_EQ(copy(4, loop_.wall_now().ms), ErrorCode::NONE);
 }
 
 TEST_F(ShareGroupShardTest, ARejectedWriteCreatesNoGroup) {

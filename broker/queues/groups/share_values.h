@@ -58,10 +58,15 @@ struct ShareAssignment {
 
 // The partitions of one topic for which the share coordinators have state of the group.
 struct ShareTopicState {
+  static constexpr int64_t kInUse = INT64_MAX;
+
   std::string name;
   std::set<PartitionIndex> initializing;  // they may have state, and are not assigned
   std::set<PartitionIndex> initialized;
   bool is_deleting = false;  // if set, all its partitions are in `initializing`
+  // The wall time at which the last subscription ended or an administrator altered the offsets.
+  // It is kInUse during a subscription, and -1 if only links have written the state.
+  int64_t used_until_ms = -1;
 
   bool operator==(const ShareTopicState&) const = default;
 };
@@ -165,6 +170,9 @@ struct ShareOffsetsChange {
   std::vector<std::pair<TopicPartition, Offset>> start_offsets;  // each partition once
   // If set, the request may not create the group, and this is the message for the client.
   std::optional<std::string> why_not_offered;
+  // By topic. It is not empty if a link makes the change, and the group may then have members. A
+  // topic that a member or an administrator has used since then gets GROUP_SUBSCRIBED_TO_TOPIC.
+  std::map<std::string, int64_t> mirrored_since_ms{};
 };
 
 }  // namespace quokka
