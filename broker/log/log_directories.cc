@@ -37,6 +37,18 @@ MetadataStamp combined_stamp(Disk& disk, std::deque<LogDirectory>& directories) 
   return newest;
 }
 
+// A directory that is new or was offline has a lower stamp count, and outdated mirrors.
+DirectoryHeader newest_header(std::deque<LogDirectory>& directories) {
+  DirectoryHeader newest;
+  for (LogDirectory& directory : directories) {
+    DirectoryHeader header = directory.replicas().header();
+    if (std::pair(header.stamp.count, header.mirrors.size()) >
+        std::pair(newest.stamp.count, newest.mirrors.size()))
+      newest = std::move(header);
+  }
+  return newest;
+}
+
 // Must precede the change that removes the evidence against the stamp.
 Status invalidate_stamp(LogDirectory& directory) {
   directory.replicas().change_header([](DirectoryHeader& header) { header.stamp.peers.clear(); });
@@ -244,7 +256,62 @@ void LogDirectories::start_timers(LogDirectory& directory) {
 }
 
 void LogDirectories::store_stamp(const MetadataStamp& stamp, Function<void(Status)> done) {
-  store_header([&](DirectoryHeader& header) { header.stamp = stamp; }, std::move(done));
+  DirectoryHeader newest = newest_header(directories_);
+  newest.stamp = stamp;
+  settle_mirrors(newest);
+  const auto change = [&](DirectoryHeader& header) {
+    header.stamp = stamp;
+    header.mirrors = newest.mirrors;
+  };
+  store_header(change, std::move(done));
+}
+
+// A mirror that has disappeared within one generation was removed on purpose. While deletions are
+// held, the generation and the links may be from different sides of a restore.
+void LogDirectories::settle_mirrors(DirectoryHeader& header) const {
+  if (!has_read_links_ || deletion_hold_.is_active()) return;
+  std::erase_if(header.mirrors, [&](const auto& each) {
+    return !each.second.is_listed && each.second.generation >= header.stamp.generation;
+  });
+  for (auto& [topic, mirror] : header.mirrors)
+    if (mirror.is_listed) mirror.generation = header.stamp.generation;
+}
+
+// A timer of each directory repeats a write that has failed.
+void LogDirectories::change_mirrors(const std::function<void(DirectoryHeader&)>& change) {
+  DirectoryHeader newest = newest_header(directories_);
+  const auto before = newest.mirrors;
+  change(newest);
+  if (newest.mirrors == before) return;
+  store_header([&](DirectoryHeader& header) { header.mirrors = newest.mirrors; }, nullptr);
+}
+
+void LogDirectories::store_mirrors(std::map<TopicId, std::string> link_by_topic,
+                                   const std::set<TopicId>& known) {
+  has_read_links_ = true;
+  change_mirrors([&](DirectoryHeader& header) {
+    for (const TopicId& topic : known) header.mirrors.erase(topic);
+    for (auto& [topic, mirror] : header.mirrors) mirror.is_listed = false;
+    for (auto& [topic, link] : link_by_topic)
+      header.mirrors[topic] = {header.stamp.generation, true, std::move(link)};
+    settle_mirrors(header);
+  });
+}
+
+void LogDirectories::forget_lost_mirrors(const std::string& link) {
+  change_mirrors([&](DirectoryHeader& header) {
+    std::erase_if(header.mirrors, [&](const auto& each) {
+      return !each.second.is_listed && each.second.link == link;
+    });
+  });
+}
+
+std::map<TopicId, std::string> LogDirectories::lost_mirrors() {
+  const DirectoryHeader header = newest_header(directories_);
+  std::map<TopicId, std::string> lost;
+  for (const auto& [topic, mirror] : header.mirrors)
+    if (!mirror.is_listed && mirror.generation < header.stamp.generation) lost[topic] = mirror.link;
+  return lost;
 }
 
 std::vector<Uuid> LogDirectories::promoted_mirrors() {

@@ -8,7 +8,9 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -124,6 +126,10 @@ class LogDirectories {
   // A directory ignores a stamp whose count is below that of its own.
   void store_stamp(const MetadataStamp& stamp, Function<void(Status)> done);
   void store_promoted_mirrors(const std::vector<Uuid>& added, Function<void(Status)> done);
+  // Call it after every successful reading of the links. `known` has all topics that a link lists,
+  // including the promoted ones. It writes only after a change.
+  void store_mirrors(std::map<TopicId, std::string> link_by_topic, const std::set<TopicId>& known);
+  void forget_lost_mirrors(const std::string& link);
 
   // --- Any thread.
   // Sets quokka.log.dir.reserve.bytes.
@@ -134,6 +140,10 @@ class LogDirectories {
   DeletionHold& deletion_hold() { return deletion_hold_; }
   // After load(). It includes the ids that are still being stored.
   std::vector<Uuid> promoted_mirrors();
+  // Returns the link of each topic that was a mirror when ZooKeeper was restored or lost, and has
+  // not been `known` since. The topic may have been deleted. The result can also grow with
+  // store_stamp(), because a running broker may read the links before it recognizes a restore.
+  std::map<TopicId, std::string> lost_mirrors();
   std::vector<DirectoryHealthPtr> directories() const;
   // Returns true if any directory is offline. A partition that is not found may then be in that
   // directory, and must not be created elsewhere.
@@ -153,6 +163,8 @@ class LogDirectories {
   Status refuse_duplicates();
   void store_header(const std::function<void(DirectoryHeader&)>& change,
                     Function<void(Status)> done);
+  void settle_mirrors(DirectoryHeader& header) const;
+  void change_mirrors(const std::function<void(DirectoryHeader&)>& change);
   void start_timers(LogDirectory& directory);
 
   Disk& disk_;
@@ -166,6 +178,7 @@ class LogDirectories {
   LogUpkeep upkeep_;
   LogMoves moves_;
   DeletionHold deletion_hold_;
+  bool has_read_links_ = false;  // Loop
 };
 
 }  // namespace quokka

@@ -45,6 +45,9 @@ bool decode_record_line(std::string_view line, ReplicaRecords& records) {
     if (!in.rest.empty()) records.replicas[key].ack_epoch = LeaderEpoch(in.int32());
   } else if (kind == "promoted") {
     header.promoted_mirrors.push_back(in.uuid());
+  } else if (kind == "mirror") {
+    const TopicId topic = in.uuid();
+    header.mirrors[topic] = {in.int32(), in.int32() != 0, std::string(in.word())};
   } else if (kind == "stamp") {
     header.stamp = {in.int64(), in.int32(), ControllerEpoch(in.int32()), in.int64()};
     header.stamp.owner = BrokerId(in.int32());
@@ -87,6 +90,9 @@ std::string encode_replica_records(const ReplicaRecords& records) {
   if (stamp.foreign_count > 0) text += fmt::format("\nforeign {}", stamp.foreign_count);
   text += header.was_damaged ? "\ndamaged\n" : "\n";
   for (const Uuid& id : header.promoted_mirrors) text += "promoted " + id.str() + "\n";
+  for (const auto& [topic, mirror] : header.mirrors)
+    text += fmt::format("mirror {} {} {:d} {}\n", topic.str(), mirror.generation, mirror.is_listed,
+                        mirror.link);
   for (const auto& [key, record] : records.replicas) {
     text +=
         fmt::format("replica {} {} {} {} {} {}", key.partition.topic, key.partition.partition.value,

@@ -1,17 +1,19 @@
 // The content of quokka-replicas: the facts about a log directory and its replicas that Kafka's
 // files have no place for. PURE.
 //
-//   file     := "version 1\n" start stamp [foreign] ["damaged\n"] promoted* replica*
+//   file     := "version 1\n" start stamp [foreign] ["damaged\n"] promoted* mirror* replica*
 //               "crc " crc32c "\n"
 //   start    := "start " start_count "\n"
 //   stamp    := "stamp " count generation controller_epoch producer_id_max owner term term_count
 //               peer* "\n"
 //   foreign  := "foreign " foreign_count "\n"
 //   promoted := "promoted " mirror_id "\n"
+//   mirror   := "mirror " topic_id generation is_listed link "\n"
 //   replica  := "replica " topic partition topic_id integrity purged_end closed_end
 //               [ack_epoch] "\n"
 //
 // Blanks separate the fields, and numbers are decimal. The CRC covers all lines before its own.
+// `quokka recover-metadata` has its own parser for the mirror lines.
 #pragma once
 
 #include <map>
@@ -45,6 +47,15 @@ struct ReplicaRecord {
   bool operator==(const ReplicaRecord&) const = default;
 };
 
+// A topic of the cluster that is a mirror, or was one when ZooKeeper lost its link.
+struct MirrorRecord {
+  int32_t generation = 0;  // the last MetadataStamp::generation in which a link listed the topic
+  bool is_listed = true;   // at the latest reading of the links
+  std::string link;
+
+  bool operator==(const MirrorRecord&) const = default;
+};
+
 struct DirectoryHeader {
   int32_t start_count = -1;  // ZooKeeper's count of the broker's starts, at the last clean shutdown
   MetadataStamp stamp;
@@ -53,6 +64,7 @@ struct DirectoryHeader {
   // Oldest first. A backup of ZooKeeper may have these topics as mirrors, which would reject writes
   // and follow the deletions of their old source.
   std::vector<Uuid> promoted_mirrors;
+  std::map<TopicId, MirrorRecord> mirrors;
 
   bool operator==(const DirectoryHeader&) const = default;
 };

@@ -101,6 +101,52 @@ TEST(RecordedFacts, APromotionSurvivesAPowerFailure) {
   EXPECT_EQ(broker.directories->promoted_mirrors(), (std::vector<Uuid>{{3, 4}, {1, 2}}));
 }
 
+using Mirrors = std::map<TopicId, std::string>;
+constexpr TopicId kMirror{1, 2}, kOtherMirror{3, 4};
+
+TEST(RecordedFacts, MirrorsAreLostOnlyInARestoreAndUntilTheyAreKnownOrForgotten) {
+  const Mirrors both{{kMirror, "a"}, {kOtherMirror, "b"}};
+  for (const int32_t generation : {0, 1}) {
+    Broker broker;
+    broker.store({1});
+    for (int i = 0; i < 2; ++i) {
+      broker.directories->store_mirrors(both, {kMirror, kOtherMirror});
+      broker.run();
+      EXPECT_EQ(broker.table_writes(), 2);
+    }
+    for (const int64_t count : {2, 3}) {
+      ASSERT_TRUE(broker.reopen({"/new", "/data"}));
+      broker.store({count, generation});
+      broker.directories->store_mirrors({}, {});
+      broker.run();
+      EXPECT_EQ(broker.directories->lost_mirrors(), generation == 0 ? Mirrors() : both);
+    }
+    broker.store({4, 2});
+    broker.directories->forget_lost_mirrors("a");
+    EXPECT_EQ(std::ssize(broker.directories->lost_mirrors()), generation);
+    broker.directories->store_mirrors({}, {kOtherMirror});
+    broker.run();
+    EXPECT_EQ(broker.directories->lost_mirrors(), Mirrors());
+  }
+}
+
+TEST(RecordedFacts, ARunningBrokerMayReadTheLinksBeforeItRecognizesARestore) {
+  using State = DeletionHold::State;
+  for (const bool is_restored : {false, true}) {
+    Broker broker;
+    LogDirectories& directories = *broker.directories;
+    directories.store_mirrors({{kMirror, "a"}, {kOtherMirror, "a"}}, {kMirror, kOtherMirror});
+    directories.deletion_hold().set(State::checking);
+    directories.store_mirrors({{kOtherMirror, "a"}}, {kOtherMirror});
+    EXPECT_EQ(directories.lost_mirrors(), Mirrors());
+    directories.deletion_hold().set(State::released);
+    broker.store({1, is_restored ? 1 : 0});
+    directories.store_mirrors({}, {});
+    broker.store({2, 2});
+    EXPECT_EQ(directories.lost_mirrors(), (is_restored ? Mirrors{{kMirror, "a"}} : Mirrors()));
+  }
+}
+
 TEST(RecordedFacts, ANewerVersionStopsTheStartAndDamageMakesEveryFactCautious) {
   LogConfig config;
   config.cleanup_compact = true;

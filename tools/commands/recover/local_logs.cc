@@ -1,6 +1,8 @@
 #include "tools/commands/recover/local_logs.h"
 
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 
 #include "protocol/base/text_parts.h"
 #include "protocol/base/topic_name.h"
@@ -76,6 +78,21 @@ Result<LocalLogs> read_local_logs(const std::vector<std::string>& directories) {
     if (const Status read = read_logs_in(directory, logs); !read) return read.error();
   }
   return logs;
+}
+
+// broker/log/replica_records.h has the format.
+MirrorsByLink read_recorded_mirrors(const std::vector<std::string_view>& directories) {
+  MirrorsByLink mirrors;
+  for (const std::string_view directory : directories) {
+    std::ifstream file(std::filesystem::path(directory) / "quokka-replicas");
+    for (std::string line; std::getline(file, line);) {
+      std::string kind, topic, generation, is_listed, link;
+      std::istringstream(line) >> kind >> topic >> generation >> is_listed >> link;
+      const std::optional<TopicId> id = Uuid::parse(topic);
+      if (kind == "mirror" && id && !link.empty()) mirrors[link].insert(*id);
+    }
+  }
+  return mirrors;
 }
 
 }  // namespace quokka

@@ -2,6 +2,7 @@
 #include <iostream>
 #include <random>
 
+#include "coord/link/link_znode.h"
 #include "coord/remote/layout.h"
 #include "coord/remote/stored_documents.h"
 #include "coord/znodes/paths.h"
@@ -103,6 +104,25 @@ Status check_brokers_stopped(ToolSession& session) {
       "zookeeper.session.timeout.ms, when the sessions in the backup have expired too.");
 }
 
+void report_lost_mirrors(ToolSession& session, const LocalLogs& logs, const std::string& link,
+                         std::set<TopicId> lost) {
+  const auto read = await<Result<StoredZnodes>>(session, [&](auto done) {
+    read_znodes(session.session(), {links::link_path(link)}, std::move(done));
+  });
+  if (const auto stored = links::decode_link(link, read ? read->front().data.value_or("") : ""))
+    for (const auto& [topic, mirror] : stored->mirrors) lost.erase(mirror.topic_id);
+  if (lost.empty()) return;
+  std::vector<std::string> names;
+  for (const auto& [topic, partitions] : logs.topics)
+    if (lost.erase(topic.id) > 0) names.push_back(topic.name);
+  if (!lost.empty()) names.push_back(std::to_string(lost.size()) + " without a log on this broker");
+  std::cout << "ZooKeeper no longer lists these topics as mirrors of link " << link << ": "
+            << joined(names, ", ")
+            << ". When the brokers have started, run `quokka link create --name " << link
+            << "` again with its earlier options. It compares the topics with their source and "
+               "continues them.\n";
+}
+
 Status recover(const Options& options) {
   Result<Properties> configs = needed_configs(options);
   if (!configs) return configs.error();
@@ -132,6 +152,8 @@ Status recover(const Options& options) {
           await<Status>(**session, [&](auto done) { recovery.run(std::move(done)); });
       !recovered)
     return recovered;
+  for (const auto& [link, topics] : read_recorded_mirrors(directories))
+    report_lost_mirrors(**session, *logs, link, topics);
   std::cout << "After these changes, only a broker of this release can compare the logs and elect "
                "their leaders.\n";
   if (executes)
