@@ -34,10 +34,10 @@ std::string form_text(std::string_view text) {
 }
 
 std::shared_ptr<const SaslLogin> login_with(std::string token, std::string problem,
-                                            WallTime expires = {}) {
+                                            WallTime expires = {}, std::string extensions = {}) {
   return std::make_shared<const SaslLogin>(SaslLogin{std::string(kOauthBearer), "",
                                                      std::move(token), false, std::move(problem),
-                                                     nullptr, expires});
+                                                     nullptr, expires, std::move(extensions)});
 }
 
 // Returns the `exp` claim of a JWT (RFC 7519). Validating the token is left to the broker.
@@ -105,6 +105,11 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
     return invalid_config(std::string(kUrl) +
                           " is missing, which a login with OAUTHBEARER needs: where tokens come "
                           "from, as an https:// or file:// address");
+  // A token file needs no JAAS config.
+  const Result<JaasEntry> entry = parse_jaas(settings.jaas);
+  const Result<std::string> extensions = bearer_extensions(entry ? *entry : JaasEntry());
+  if (!extensions) return invalid_config("sasl.jaas.config: " + extensions.error().message);
+  login->extensions_ = *extensions;
   if (request.url.starts_with("file:")) {
     // file:/path and file:///path are the same.
     login->file_ = request.url.substr(request.url.starts_with("file://") ? 7 : 5);
@@ -119,7 +124,6 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
       (settings.read_timeout > Duration{} ? *settings.read_timeout : kTokenReadTimeout);
   login->retry_backoff_ = std::max(settings.retry_backoff, Duration::millis(1));
   login->retry_time_max_ = settings.retry_time_max;
-  const Result<JaasEntry> entry = parse_jaas(settings.jaas);
   if (!entry) return invalid_config("sasl.jaas.config: " + entry.error().message);
   const std::string id(trimmed(entry->option("clientId").value_or(""))),
       secret(trimmed(entry->option("clientSecret").value_or("")));
@@ -204,7 +208,7 @@ Status TokenLogin::renew(WallTime now) {
     due_ = WallTime{now.ms + (token->expires.ms - now.ms) * kUsedPercent / 100};
     backoff_.reset();
     last_failure_.clear();
-    login_.set(login_with(std::move(token->text), "", expires_));
+    login_.set(login_with(std::move(token->text), "", expires_, extensions_));
     return {};
   }
   // An unresponsive provider takes longer than the backoff, which therefore begins only now.

@@ -61,6 +61,7 @@ class TokenLogin {
 
   std::string file_;     // "" if tokens come from an identity provider.
   HttpRequest request_;  // only the thread that has set is_renewing_ uses it
+  std::string extensions_;
   Duration retry_backoff_, retry_time_max_;
 
   Mutex mutex_;

@@ -56,6 +56,22 @@ TEST_F(Tokens, TheIdentityProviderIsAskedAsKafkaAsksIt) {
   EXPECT_TRUE(asked.ends_with("\r\n\r\ngrant_type=client_credentials&scope=a+b%2Fc")) << asked;
 }
 
+TEST_F(Tokens, ExtensionsAreValidatedAndFollowTheToken) {
+  const WebServer server("HTTP/1.0 200 OK\r\n\r\n{\"access_token\":\"" + token(2000) + "\"}");
+  const auto with = [&](const std::string& options) {
+    return TokenLogin::open(
+        {server.url, "a.Module required clientId=a clientSecret=b " + options + ";"});
+  };
+  const auto login = with("extension_pool='p 1' extension_logicalCluster='lkc-1'").value();
+  ASSERT_TRUE(login->renew(at(1000)));
+  EXPECT_EQ(make_sasl_client(*login->login())->begin(),
+            "n,,\1auth=Bearer " + token(2000) + "\1logicalCluster=lkc-1\1pool=p 1\1\1");
+  for (const std::string invalid :
+       {"auth='x'", "a1='x'", "='x'", "a=''", "a='x\1b=y'", "a='\xc3\xa4'"})
+    EXPECT_NE(with("extension_" + invalid).error().message.find("SASL extension"),
+              std::string::npos);
+}
+
 TEST_F(Tokens, IdAndSecretAreEncodedIfTheIdentityProviderWantsThat) {
   WebServer server("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
   settings = {{"sasl.oauthbearer.token.endpoint.url", server.url},

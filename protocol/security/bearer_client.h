@@ -5,12 +5,18 @@
 #include <memory>
 #include <string_view>
 
+#include "protocol/security/jaas.h"
 #include "protocol/security/sasl_client.h"
 
 namespace quokka {
 
 inline constexpr std::string_view kOauthBearer = "OAUTHBEARER";
 
-std::unique_ptr<SaslClient> make_bearer_client(std::string_view token);
+// Encodes the options extension_<name> as SASL extensions (KIP-342). An INVALID_CONFIG error names
+// the option, and never shows its value.
+Result<std::string> bearer_extensions(const JaasEntry& entry);
+
+std::unique_ptr<SaslClient> make_bearer_client(std::string_view token,
+                                               const std::string& extensions);
 
 }  // namespace quokka

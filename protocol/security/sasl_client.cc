@@ -80,7 +80,7 @@ Result<SaslLogin> parse_sasl_login(std::string_view mechanism, std::string_view 
 std::unique_ptr<SaslClient> make_sasl_client(const SaslLogin& login) {
   if (const std::optional<Digest> digest = scram_digest(login.mechanism))
     return std::make_unique<ScramLogin>(*digest, login);
-  if (login.mechanism == kOauthBearer) return make_bearer_client(login.password);
+  if (login.mechanism == kOauthBearer) return make_bearer_client(login.password, login.extensions);
   return std::make_unique<PlainClient>(login);
 }
 

@@ -36,6 +36,7 @@ struct SaslLogin {
   // Set only for GSSAPI, which has no user and password.
   std::shared_ptr<const KerberosLogin> kerberos = nullptr;
   WallTime expires{INT64_MAX};  // of an OAuth token
+  std::string extensions = {};  // from bearer_extensions()
 
   // Returns why the credential cannot be used, or "" if it can.
   std::string problem_at(WallTime now) const {
