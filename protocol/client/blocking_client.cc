@@ -32,7 +32,7 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPo
   // A SASL listener responds to ApiVersions, and closes the connection at any other request.
   (*connection)->check_first_loss_with([this, address]() -> Status {
     const auto mistake = PortProbe(loop_, plain_streams_, settings_.tls != nullptr, address).explain_closed_connection();
-    return mistake ? Status(invalid_config(*mistake)) : Status();
+    return mistake && !loop_.is_past_deadline() ? Status(invalid_config(*mistake)) : Status();
   });
   return connection;
 }
@@ -75,6 +75,8 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
     const MonoTime began = now();
     auto connection = i < first_attempts ? connect(address, first_timeout) : connect(address);
     if (connection.ok()) return (bootstrap_ = std::move(*connection)).get();
+    if (loop_.is_past_deadline())
+      return Error{ErrorCode::REQUEST_TIMED_OUT, connection.error().message};
     // The other brokers have the same users and would refuse this login as well, and their certificates are usually of the same authority.
     const ErrorCode code = connection.code();
     if (code == ErrorCode::SASL_AUTHENTICATION_FAILED || code == ErrorCode::UNSUPPORTED_SASL_MECHANISM || code == ErrorCode::INVALID_CONFIG)
@@ -101,6 +103,8 @@ Error BlockingClient::explain_failures(const std::vector<std::pair<HostPort, Err
     }
     next_probe_ = now() + kProbeInterval;
   }
+  // A probe that the deadline has ended proves nothing.
+  if (loop_.is_past_deadline()) port_mistakes_.clear();
   std::string tried;
   bool may_pass = failures.empty();
   for (const auto& [address, error] : failures) {
@@ -109,7 +113,9 @@ Error BlockingClient::explain_failures(const std::vector<std::pair<HostPort, Err
     tried += (tried.empty() ? "" : "; ") + (mistake == port_mistakes_.end() ? error.message : mistake->second);
   }
   if (!may_pass) return invalid_config(port_mistakes_.at(failures.front().first.str()));
-  return Error{ErrorCode::NETWORK_EXCEPTION, "no broker can be reached: " + tried};
+  return Error{
+      loop_.is_past_deadline() ? ErrorCode::REQUEST_TIMED_OUT : ErrorCode::NETWORK_EXCEPTION,
+      "no broker can be reached: " + tried};
 }
 
 Result<BlockingConnection*> BlockingClient::broker(BrokerId id) {

@@ -53,6 +53,9 @@ class BlockingClient {
   }
 
   const BlockingClientSettings& settings() const { return settings_; }
+  // Calls that begin after this one end at the deadline with REQUEST_TIMED_OUT, and waits return
+  // then. No request is sent after it. It does not limit the wait for an identity provider.
+  void set_deadline(MonoTime deadline) { loop_.set_deadline(deadline); }
 
   // Connections stay valid until the next call for the same broker finds them broken. Errors: NETWORK_EXCEPTION naming what was tried, and those of
   // a refused login. INVALID_CONFIG if the certificate is rejected, or if no bootstrap server fits the client's security.protocol. A SASL listener
@@ -91,8 +94,11 @@ class BlockingClient {
     while (true) {
       auto outcome = attempt();
       if (outcome.ok() || !is_retriable(outcome.code()) || now() >= end) return outcome;
-      warn_once(outcome.error().message + "; trying again for " + std::to_string(settings_.api_timeout.to_millis()) + " ms (default.api.timeout.ms)");
+      if (!loop_.is_past_deadline())
+        warn_once(outcome.error().message + "; trying again for " + std::to_string(settings_.api_timeout.to_millis()) + " ms (default.api.timeout.ms)");
       pause(settings_.retry_backoff);
+      if (loop_.is_past_deadline())
+        return decltype(outcome)(Error{ErrorCode::REQUEST_TIMED_OUT, outcome.error().message});
     }
   }
 
@@ -138,7 +144,7 @@ class BlockingClient {
   MonoTime now() const { return loop_.now(); }
   WallTime wall_now() const { return loop_.wall_now(); }
   // Runs what was started until `condition` holds.
-  void wait(const std::function<bool()>& condition) { loop_.run_until(condition); }
+  void wait(const std::function<bool()>& condition) { wait(condition, {Duration::us_max}); }
   // The same; false when `patience` ended first.
   bool wait(const std::function<bool()>& condition, Duration patience) { return loop_.run_until(condition, patience); }
   // Handles the responses that have arrived, without waiting.

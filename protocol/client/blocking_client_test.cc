@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <future>
+
 #include "protocol/client/testing/scripted_broker.h"
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/sasl_handshake.h"
@@ -101,6 +103,38 @@ TEST(BlockingClient, AFrozenBootstrapServerDoesNotHoldUpTheOthers) {
   const MonoTime began = client.now();
   EXPECT_TRUE(client.metadata(std::nullopt, false).ok());
   EXPECT_LT(client.now() - began, settings.request_timeout);
+}
+
+TEST(BlockingClient, ADeadlineEndsConnectsRequestsAndWaits) {
+  for (const bool connects : {false, true}) {
+    std::promise<void> thaw;
+    const auto freeze = [thawed = thaw.get_future().share()](const ScriptedRequest&) {
+      thawed.wait();
+      return std::optional<std::vector<uint8_t>>();
+    };
+    ScriptedBroker broker({ApiKey::METADATA}, freeze);
+    if (connects) broker.start();
+    BlockingClient client({.servers = {{"127.0.0.1", broker.port()}}}, [](const std::string&) {});
+    EXPECT_TRUE(!connects || client.any_broker().ok());
+    const MonoTime began = client.now();
+    client.set_deadline(began + Duration::millis(50));
+    EXPECT_EQ(client.await_metadata().code(), ErrorCode::REQUEST_TIMED_OUT);
+    EXPECT_EQ(client.any_broker().code(), ErrorCode::REQUEST_TIMED_OUT);
+    client.wait([] { return false; });
+    EXPECT_LT(client.now() - began, Duration::seconds(9));
+    thaw.set_value();
+  }
+}
+
+TEST(BlockingClient, SendsNothingAfterItsDeadline) {
+  SmallCluster cluster;
+  BlockingClient client(cluster.settings(), [](const std::string&) {});
+  ASSERT_TRUE(client.any_broker().ok());
+  client.set_deadline(client.now());
+  EXPECT_EQ(client.await_metadata().code(), ErrorCode::REQUEST_TIMED_OUT);
+  client.set_deadline(client.now() + Duration::seconds(60));
+  EXPECT_TRUE(client.await_metadata().ok());
+  EXPECT_EQ(cluster.metadata_requests, 1);
 }
 
 TEST(BlockingClient, SlowBootstrapServersGetTheWholeRequestTimeout) {

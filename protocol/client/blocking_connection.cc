@@ -13,8 +13,9 @@ Result<std::unique_ptr<BlockingConnection>> BlockingConnection::open(WaitingLoop
 }
 
 Result<ClientResponse> BlockingConnection::exchange(ClientRequest request, Duration timeout) {
+  if (loop_.is_past_deadline()) return too_late();
   std::optional<Result<ClientResponse>> answer;
-  connection_.send(std::move(request), timeout, [&answer](Result<ClientResponse> came) { answer.emplace(std::move(came)); });
+  connection_.send(std::move(request), loop_.limited(timeout), [&answer](Result<ClientResponse> came) { answer.emplace(std::move(came)); });
   loop_.run_until([&answer] { return answer.has_value(); });
   return std::move(*answer);
 }

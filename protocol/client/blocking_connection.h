@@ -58,8 +58,9 @@ class BlockingConnection {
   void start(const Request& request, int16_t version, Duration timeout, Function<void(Result<Answer<Response>>)> on_answer) {
     static_assert(Request::kApiKey == Response::kApiKey, "a response of another API");
     Result<ClientRequest> bytes = encode_request(request, version);
+    if (loop_.is_past_deadline()) bytes = too_late();
     if (!bytes.ok()) return loop_.post([called = std::move(on_answer), error = bytes.error()]() mutable { called(std::move(error)); });
-    connection_.send(std::move(*bytes), timeout, [version, called = std::move(on_answer)](Result<ClientResponse> answer) mutable {
+    connection_.send(std::move(*bytes), loop_.limited(timeout), [version, called = std::move(on_answer)](Result<ClientResponse> answer) mutable {
       if (!answer.ok()) return called(answer.error());
       called(decode_response<Response>(std::move(*answer), version));
     });
@@ -84,6 +85,9 @@ class BlockingConnection {
 
   BlockingConnection(WaitingLoop& loop, Streams& streams, ClientSettings settings) : loop_(loop), connection_(loop, streams, std::move(settings)) {}
   Status ask_versions();
+  Error too_late() const {
+    return {ErrorCode::REQUEST_TIMED_OUT, name() + ": the timeout expired"};
+  }
   Result<ClientResponse> exchange(ClientRequest request, Duration timeout);
   std::string name() const { return address().str(); }
 

@@ -116,7 +116,7 @@ std::optional<std::string> PortProbe::sasl_mechanisms(Streams& streams) {
 Result<std::unique_ptr<Stream>> PortProbe::connect(Streams& streams) {
   std::optional<Result<std::unique_ptr<Stream>>> connected;
   streams.connect(
-      address_.host, address_.port, kProbeTimeout,
+      address_.host, address_.port, loop_.limited(kProbeTimeout),
       [&connected](Result<std::unique_ptr<Stream>> made) { connected.emplace(std::move(made)); });
   loop_.run_until([&connected] { return connected.has_value(); });
   return *std::move(connected);
