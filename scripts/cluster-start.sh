@@ -8,7 +8,8 @@
 #                       or cluster/ in the source tree, or ~/quokka-cluster).
 #   --brokers N         Number of brokers (default: 3). A larger number adds brokers to a cluster.
 #   --add-broker        Start one more broker in a running cluster, with the next id and the
-#                       replication configs of broker 1. Stopped brokers stay stopped.
+#                       replication and password encoder configs of broker 1.
+#                       Stopped brokers stay stopped.
 #   --zookeepers N      Number of ZooKeeper servers (default: 3). It cannot be changed later.
 #   --broker-port P     Port of the first broker (default: 9092). Its HTTP port is P + 552.
 #   --zookeeper-port P  Client port of the first ZooKeeper server (default: 2181).
@@ -245,6 +246,11 @@ start_broker() {  # id
     for key in {default,offsets.topic,transaction.state.log}.replication.factor min.insync.replicas transaction.state.log.min.isr; do
       if [ -n "$adds_broker" ] && value=$(property "$directory/broker-1/server.properties" "$key") && [ -n "$value" ]; then inherited+=("$key=$value"); fi
     done
+    # The credentials of links are encrypted with the same secret for all brokers.
+    if [ -n "$adds_broker" ] && [ -e "$directory/broker-1/server.properties" ]; then
+      mapfile -t -O ${#inherited[@]} inherited < <(properties_in "$directory/broker-1/server.properties" |
+        grep -E '^(password\.encoder\.|config\.providers|quokka\.link\.allowed\.credentials=)')
+    fi
     write_properties "$base/config/server.properties" "$server/server.properties" "broker.id=$1" \
       "listeners=PLAINTEXT://127.0.0.1:$((broker_port + $1 - 1))" "log.dirs=$server/data" "zookeeper.connect=$connect" \
       "default.replication.factor=$copies" "offsets.topic.replication.factor=$copies" "transaction.state.log.replication.factor=$copies" \

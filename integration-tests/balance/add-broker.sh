@@ -36,8 +36,12 @@ until ports_are_free $port; do port=$((port + 4)); done
 stopped=$(cat "$work/broker-2/pid")
 kill "$stopped"
 timeout 60 bash -c "while grep -q . /proc/$stopped/cmdline 2> /dev/null; do sleep 0.1; done"
+secret='password.encoder.secret=a b\\c=d'
+echo "$secret" >> "$work/broker-1/server.properties"
 output=$("$scripts/cluster-start.sh" --add-broker)
 [[ $output == "Bootstrap servers: 127.0.0.1:$port,127.0.0.1:$((port + 2))"$'\n'* ]] ||
   fail "expected only brokers 1 and 3 to run: $output"
+grep -qxF "$secret" "$work/broker-3/server.properties" ||
+  fail "broker 3 does not have the password.encoder.secret of broker 1"
 grep -qx min.insync.replicas=1 "$work/broker-3/server.properties" ||
   fail "broker 3 does not have the min.insync.replicas of broker 1"
