@@ -30,10 +30,7 @@ void handle(CallPtr call, Decoded<EndTxnRequest> decoded, TransactionCoordinator
   EndTransaction end{std::string(request.transactional_id), {request.producer_id, request.producer_epoch}, request.committed, sender_of(*call)};
   if (!request.committed) connections.on_abort_request({request.producer_id, request.producer_epoch}, *call);
   const bool is_kafkajs_abort = !request.committed && end.sender.may_be_kafkajs;
-  const bool bumps_epoch = !request.committed && end.sender.is_librdkafka_2;
-  transactions.end(std::move(end), [call = std::move(call), is_kafkajs_abort, bumps_epoch](TransactionAnswer told) mutable {
-    // After this code the client bumps its epoch, which fences every late request, and then reports a successful abort.
-    if (bumps_epoch && told.error == ErrorCode::NONE) return respond(std::move(call), ErrorCode::UNKNOWN_PRODUCER_ID);
+  transactions.end(std::move(end), [call = std::move(call), is_kafkajs_abort](TransactionAnswer told) mutable {
     if (!is_kafkajs_abort || told.error != ErrorCode::NONE) return respond(std::move(call), told.error);
     Loop& loop = call->loop();
     loop.post([call = std::move(call)]() mutable {

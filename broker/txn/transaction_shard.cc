@@ -14,6 +14,7 @@ constexpr Duration kRetryPause = Duration::millis(100);
 constexpr Duration kAdditionHoldMax = Duration::millis(100);
 // KafkaJS can omit or repeat records when it retries a send, so its requests wait longer.
 constexpr Duration kKafkajsHoldMax = Duration::seconds(2);
+constexpr Duration kBumpHoldMax = Duration::millis(500);
 
 // Of an answer that waited for the high watermark.
 ErrorCode wait_error(ErrorCode error) {
@@ -85,19 +86,29 @@ void TransactionShard::release_held(const std::string& id) {
 
 void TransactionShard::end(const EndTransaction& end, Done done) {
   if (!admit(end.id, end.producer, end.sender)) return done({kLateRequest, {}});
-  if (!end.commit && (end.sender.may_be_kafkajs || end.sender.is_librdkafka_2)) done = after_markers(end.id, std::move(done));
+  // A new coordinator would fence the retry of a bump that changes the producer id.
+  const bool bumps_epoch = !end.commit && end.sender.is_librdkafka_2 && end.producer.epoch.value < INT16_MAX - 1;
+  if (bumps_epoch) {
+    // After this code the client bumps its epoch, which fences every late request, and then reports a successful abort. The bump would
+    // block until all markers are written, so AbortFence takes over if a leader is unavailable.
+    done = [this, id = end.id, done = std::move(done)](TransactionAnswer answer) mutable {
+      if (answer.error == ErrorCode::NONE && core_.find(id) != nullptr && !core_.is_busy(id)) answer.error = ErrorCode::UNKNOWN_PRODUCER_ID;
+      done(answer);
+    };
+  }
+  if (bumps_epoch || (!end.commit && end.sender.may_be_kafkajs)) done = after_markers(end.id, bumps_epoch ? kBumpHoldMax : kKafkajsHoldMax, std::move(done));
   perform(core_.on_end(keep(std::move(done)), end, now()), false);
 }
 
 // The leaders close KafkaJS's connections when they write the markers (ProducerConnections), so it must not use them until then.
 // librdkafka sends InitProducerId next, and would back off after CONCURRENT_TRANSACTIONS.
-TransactionShard::Done TransactionShard::after_markers(const std::string& id, Done done) {
-  return [this, id, done = std::move(done)](TransactionAnswer answer) mutable {
+TransactionShard::Done TransactionShard::after_markers(const std::string& id, Duration hold_max, Done done) {
+  return [this, id, hold_max, done = std::move(done)](TransactionAnswer answer) mutable {
     if (answer.error != ErrorCode::NONE || !core_.is_busy(id)) return done(answer);
     release_abort(id);
     const uint64_t number = next_request_++;
     held_aborts_[id] = {number, std::move(done)};
-    scope_.call_after(kKafkajsHoldMax, [this, id, number] {
+    scope_.call_after(hold_max, [this, id, number] {
       if (const auto found = held_aborts_.find(id); found != held_aborts_.end() && found->second.first == number) release_abort(id);
     });
   };

@@ -57,7 +57,7 @@ class TransactionShard final : public JournalState {
   TransactionTime now() const { return {loop_.now(), loop_.wall_now()}; }
   bool admit(const std::string& id, TransactionalProducer producer, Sender sender);
   TransactionRequestId keep(Done done);
-  Done after_markers(const std::string& id, Done done);
+  Done after_markers(const std::string& id, Duration hold_max, Done done);
   void release_abort(const std::string& id);
   void release_held(const std::string& id);
   // `settled`: the answers are about what is known to be committed.

@@ -109,6 +109,20 @@ TEST_F(TransactionShardTest, AnAbortOfKafkajsWaitsUntilItIsComplete) {
   }
 }
 
+TEST_F(TransactionShardTest, LibrdkafkaBumpsItsEpochUnlessThatWouldBlockItsAbort) {
+  sender_.is_librdkafka_2 = true;
+  for (const bool completes : {true, false}) {
+    replicate();
+    shard_.add_partitions("id", producer_, {}, sender_, [](TransactionAnswer) {});
+    replicate();
+    shard_.end({"id", producer_, false, sender_}, record());
+    log_->commit_all();
+    testing::run_all(pool_, loop_);
+    completes ? replicate() : loop_.advance(Duration::millis(500));
+  }
+  EXPECT_EQ(responses_, (Errors{ErrorCode::UNKNOWN_PRODUCER_ID, ErrorCode::NONE}));
+}
+
 TEST_F(TransactionShardTest, AHeldRequestLearnsThatTheCoordinatorHasMoved) {
   add(sender_);
   shard_.journal().resign(LeaderEpoch(1));

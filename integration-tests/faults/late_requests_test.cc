@@ -31,8 +31,12 @@ class LateTransactionTest : public testing::Test {
     };
     cluster_.emplace(options);
     KafkaAdmin(address_).create_topic_and_wait("ledger", 1, 1);
-    client_.emplace(address_, "ledger-writer",
-                    ClientKeys{{"socket.timeout.ms", "2000"}, {"retry.backoff.ms", "1000"}});
+    client_.emplace(
+        address_, "ledger-writer",
+        ClientKeys{{"socket.timeout.ms", "2000"},
+                   {"retry.backoff.ms", "1000"},
+                   // This version keeps its epoch after an abort, so the epoch fences nothing.
+                   {"client.software.version", "1.9.2"}});
   }
   void hold(ApiKey api) { proxy_->hold_next(static_cast<int16_t>(api), "ledger"); }
   void await_timeout() {
