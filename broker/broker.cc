@@ -27,6 +27,7 @@
 #include "broker/insight/insight.h"
 #include "broker/metrics/traffic.h"
 #include "broker/net/listening_sockets.h"
+#include "broker/net/machine_share.h"
 #include "broker/net/server.h"
 #include "broker/node/node.h"
 #include "broker/replica/replica_table.h"
@@ -266,6 +267,7 @@ NodePorts Broker::Parts::node_ports() {
     made.control_plane = &with_login(*control_plane_streams, coordination, peers);
   }
   made.control_pool = &control_thread;
+  made.request_memory_bytes = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : usable_memory_bytes() / 8;
   made.open_source_streams = [this](Loop& loop, const Properties& client) { return source_streams.open(dynamic_cast<EventLoop&>(loop), client); };
   if (remote && *remote) made.remote.emplace((*remote)->ports());
   return made;

@@ -7,6 +7,6 @@ namespace quokka::links {
 
 // Runs on the coordination loop. The link notes an ACL before it creates it, and never deletes one
 // that it has not noted.
-void sync_acls(LinkControl& control, Function<void(Status)> done);
+Async<Status> sync_acls(LinkControl& control);
 
 }  // namespace quokka::links

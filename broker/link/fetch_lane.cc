@@ -3,14 +3,15 @@
 #include <utility>
 #include <vector>
 
+#include "coord/link/source_batches.h"
+#include "protocol/base/guard.h"
 #include "protocol/messages/api_versions.h"
 
 namespace quokka::links {
 namespace {
 
-constexpr int16_t kFetchWithIdsVersion = 13;
 constexpr int32_t kFetchWaitMs = 500;
-constexpr Duration kFetchTimeout = Duration::seconds(30), kOverdueAfter = Duration::seconds(8);
+constexpr Duration kOverdueAfter = Duration::seconds(8);
 constexpr int32_t kNearbyBytes = 4 << 20, kLaneBytesMax = 64 << 20;
 // A response below this size is followed by a short pause. One request then carries many batches,
 // which saves most of the CPU that a steady trickle would cost both clusters.
@@ -63,11 +64,16 @@ void FetchLane::remove(MirroredPartition& partition) {
 
 void FetchLane::credit(MirroredPartition& partition) const {
   if (members_.at(partition.source).is_confirmed)
-    partition.lag.on_unchanged(partition.position(), responded_at_);
+    partition.lag.on_unchanged(partition.position(), confirmed_at_);
 }
 
-bool FetchLane::is_overdue() const {
-  return is_in_flight_ && version_ >= 0 && scope_.loop().now() - sent_at_ > kOverdueAfter;
+std::string FetchLane::why_overdue() const {
+  const MonoTime now = scope_.loop().now();
+  if (is_throttled_ && now - verified_at_ > kOverdueAfter)
+    return "The source throttles the link. Raise the consumer_byte_rate quota of its user or "
+           "client id there.";
+  const bool is_overdue = is_in_flight_ && version_ >= 0 && now - sent_at_ > kOverdueAfter;
+  return is_overdue ? "Its leader in the source does not respond." : "";
 }
 
 void FetchLane::plan_fetch() {
@@ -103,6 +109,7 @@ void FetchLane::fetch() {
     const auto next = members_.lower_bound({topic, PartitionIndex(0)});
     return next != members_.end() && next->first.topic == topic;
   });
+  if (!has_session_) request.forgotten_topics_data = {};
   is_in_flight_ = true;
   sent_at_ = now;
   send<FetchResponse>(
@@ -118,16 +125,12 @@ void FetchLane::choose_version() {
   auto on_versions = [this, asked_at =
                                 scope_.loop().now()](Result<Answer<ApiVersionsResponse>> response) {
     is_in_flight_ = false;
-    if (!response) {
-      const Error error = SourceClient::unreachable(response.error());
-      return release_all(&error);
-    }
-    quickest_ = scope_.loop().now() - asked_at;
-    version_ = kFetchVersion;
-    for (const auto& api : response->message.api_keys)
-      if (api.api_key == static_cast<int16_t>(ApiKey::FETCH) && has_ids_ &&
-          api.max_version >= kFetchWithIdsVersion)
-        version_ = kFetchWithIdsVersion;
+    const Result<int16_t> version = response ? common_version(response->message, ApiKey::FETCH)
+                                             : SourceClient::unreachable(response.error());
+    if (!version) return release_all(&version.error());
+    verified_at_ = scope_.loop().now();
+    quickest_ = verified_at_ - asked_at;
+    version_ = has_ids_ ? *version : std::min<int16_t>(*version, kFetchWithIdsVersion - 1);
     plan_fetch();
   };
   send<ApiVersionsResponse>(*connection_, ApiVersionsRequest(), 0, scope_.bind(on_versions));
@@ -141,26 +144,33 @@ void FetchLane::add_to_request(Member& member) {
   entry.partition = partition.source.partition;
   entry.current_leader_epoch = partition.route ? partition.route->leader.epoch : LeaderEpoch();
   entry.fetch_offset = member.sent;
-  entry.last_fetched_epoch = partition.cursor.source_epoch();
+  if (version_ >= 12) entry.last_fetched_epoch = partition.cursor.source_epoch();
   entry.partition_max_bytes = kLaneBytesMax;
   session_.keep(partition.source, id_of(partition));
   session_.add(partition.source, id_of(partition), entry);
 }
 
+void FetchLane::on_failure(const Result<Answer<FetchResponse>>& response) {
+  is_in_flight_ = false;
+  const bool had_session = std::exchange(has_session_, false);
+  // The source has evicted the session, and a full fetch gets a new one.
+  if (response && had_session) return plan_fetch();
+  version_ = -1;
+  wanted_bytes_ = FetchBudget::kResponseBytesMin;
+  if (response.code() == ErrorCode::REQUEST_TIMED_OUT) ports_.budget.on_slow_source();
+  const Error error = response ? source_error(response->message.error_code, "a fetch")
+                               : SourceClient::unreachable(response.error());
+  release_all(&error);
+}
+
 void FetchLane::on_response(Result<Answer<FetchResponse>> response, int32_t bytes_max) {
+  if (!response || response->message.error_code != ErrorCode::NONE) return on_failure(response);
   const MonoTime now = scope_.loop().now();
-  const ErrorCode code = response ? response->message.error_code : response.code();
-  if (code != ErrorCode::NONE) {
-    is_in_flight_ = false;
-    const bool had_session = std::exchange(has_session_, false);
-    // The source has evicted the session, and a full fetch gets a new one.
-    if (response && had_session) return plan_fetch();
-    version_ = -1;
-    wanted_bytes_ = FetchBudget::kResponseBytesMin;
-    const Error error =
-        response ? source_error(code, "a fetch") : SourceClient::unreachable(response.error());
-    return release_all(&error);
-  }
+  const Duration throttle = SourceClient::throttle_of(response->message.throttle_time_ms);
+  // Only a response within a session may omit the partitions that are unchanged. A throttled one
+  // omits all, and says nothing about them.
+  is_throttled_ = throttle > Duration() && response->message.responses.empty() && guard_on("L18");
+  const bool covers_all = has_session_ && !is_throttled_;
   const auto holder = std::make_shared<Answer<FetchResponse>>(*std::move(response));
   has_session_ = session_.on_response(holder->message.session_id);
   int64_t bytes = 0;
@@ -178,14 +188,24 @@ void FetchLane::on_response(Result<Answer<FetchResponse>> response, int32_t byte
   for (const TopicPartition& name : joining_) {
     const auto member = members_.find(name);
     if (member == members_.end() || member->second.sent.value < 0) continue;
+    if (!covers_all) {
+      if (!member->second.is_confirmed) changed_.insert(name);
+      continue;
+    }
     member->second.is_confirmed = true;
+    member->second.partition->cursor.on_accepted();
     if (!member->second.partition->is_busy) member->second.partition->on_progress();
   }
   is_in_flight_ = false;
-  responded_at_ = verified_at_ = now;
+  if (covers_all) confirmed_at_ = sent_at_;
+  if (is_throttled_)
+    ports_.budget.on_slow_source();
+  else
+    verified_at_ = now;
   ports_.budget.on_fetched(bytes, now);
   adapt_size(bytes, bytes_max);
-  next_fetch_at_ = bytes < kSmallResponseBytes ? sent_at_ + kGatherTime : now;
+  next_fetch_at_ =
+      std::max(now + throttle, bytes < kSmallResponseBytes ? sent_at_ + kGatherTime : now);
   plan_fetch();
 }
 
@@ -202,7 +222,9 @@ int64_t FetchLane::on_partition(Member& member, const PartitionResponse& fetched
     return 0;
   }
   credit(*partition);
-  partition->on_source_offsets(fetched.log_start_offset, fetched.high_watermark, now);
+  partition->on_source_offsets(fetched.log_start_offset, fetched.high_watermark, sent_at_);
+  member.is_confirmed = true;
+  partition->cursor.on_accepted();
   const Bytes records = fetched.records.bytes.value_or(Bytes());
   if (records.empty()) {
     partition->on_progress();
@@ -220,12 +242,17 @@ void FetchLane::append(const MirroredPartitionPtr& partition, Bytes records,
   appending_.insert(partition.get());
   const bool is_outdated = partition->is_outdated(*partition->log.replica()->config(), loop.now());
   auto work = [&loop, log = partition->log, from = partition->cursor.offset(), records, holder,
-               is_outdated]() -> Appended {
+               is_outdated, log_end = partition->log_end]() -> Appended {
     // The response belongs to this lane, so its leader epochs are patched in place.
     const MutableBytes writable(const_cast<uint8_t*>(records.data()), records.size());
-    const Result<SourceBatches> batches = prepare_batches(writable, from, log.epoch());
+    Result<SourceBatches> batches = prepare_batches(writable, from, log.epoch());
     if (!batches) return {batches.error()};
-    if (!batches->first) return {};
+    if (!batches->base || batches->end <= log_end) return {};
+    if (batches->base < log_end) {
+      Result<std::vector<uint8_t>> rest = without_records_below(batches->bytes(), log_end);
+      if (!rest) return {rest.error()};
+      batches->converted = *std::move(rest);
+    }
     if (is_outdated && batches->has_gaps) return {.status = {}, .suspects_purge = true};
     Status status = log.append(from, batches->bytes(), loop.wall_now());
     return {std::move(status), facts_of(*log.replica()), std::ssize(batches->bytes()),
@@ -260,9 +287,10 @@ void FetchLane::on_appended(const MirroredPartitionPtr& partition, uint64_t roun
 // Small responses stay in the CPU's cache, but each one costs a round trip. So they grow only while
 // the round trip is much of a full response's time, and not so far that a slow network times out.
 void FetchLane::adapt_size(int64_t bytes, int32_t bytes_max) {
-  const Duration took = responded_at_ - sent_at_;
+  const Duration took = scope_.loop().now() - sent_at_;
   quickest_ = std::min(quickest_, took);
   if (bytes < bytes_max / 2) return;
+  if (took < Duration::seconds(3)) ports_.budget.on_quick_response();
   const bool is_distant = quickest_ > Duration::millis(10) && took.us < 3 * quickest_.us;
   if (took > Duration::seconds(3))
     wanted_bytes_ = std::max(FetchBudget::kResponseBytesMin, wanted_bytes_ / 2);

@@ -33,8 +33,8 @@ class FetchLane {
   void add(const MirroredPartitionPtr& partition);
   void remove(MirroredPartition& partition);
   bool is_empty() const { return members_.empty(); }
-  // True if the source has not responded for long, although the fetch has not timed out yet.
-  bool is_overdue() const;
+  // Returns why the lane has had no news from the source for long, or "".
+  std::string why_overdue() const;
   // Updates the lag of a member that the responses have omitted because it is unchanged.
   void credit(MirroredPartition& partition) const;
 
@@ -53,6 +53,7 @@ class FetchLane {
   void choose_version();
   void add_to_request(Member& member);
   void on_response(Result<Answer<FetchResponse>> response, int32_t bytes_max);
+  void on_failure(const Result<Answer<FetchResponse>>& response);
   // Returns the size of the partition's records.
   int64_t on_partition(Member& member, const PartitionResponse& fetched, const ResponsePtr& holder);
   void append(const MirroredPartitionPtr& partition, Bytes records, const ResponsePtr& holder);
@@ -61,7 +62,7 @@ class FetchLane {
   // `error` is nullptr if the partitions only have to be compared again.
   void release_all(const Error* error);
   TopicId id_of(const MirroredPartition& partition) const;
-  bool uses_ids() const { return version_ > kFetchVersion; }
+  bool uses_ids() const { return version_ >= kFetchWithIdsVersion; }
 
   const Ports ports_;
   const bool has_ids_;
@@ -74,10 +75,11 @@ class FetchLane {
   std::vector<TopicPartition> joining_;       // unconfirmed members in the request in flight
   std::set<const MirroredPartition*> appending_;
   TopicPartition last_served_;  // A full fetch begins after it, so that no partition starves.
-  bool is_in_flight_ = false;
+  bool is_in_flight_ = false, is_throttled_ = false;
   int64_t wanted_bytes_ = FetchBudget::kResponseBytesMin;
   Duration quickest_{Duration::us_max};  // of all responses, which approximates a round trip
-  MonoTime sent_at_, responded_at_, verified_at_, next_fetch_at_;
+  MonoTime sent_at_, verified_at_, next_fetch_at_;
+  MonoTime confirmed_at_;  // when the last fetch was sent whose response covers all members
   Scope scope_;
   Scope::Timer timer_{scope_};
 };

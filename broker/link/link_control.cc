@@ -3,7 +3,10 @@
 #include <utility>
 
 #include "broker/link/broker_orders.h"
+#include "broker/topics/topic_creation.h"
+#include "coord/link/link_edits.h"
 #include "protocol/base/log.h"
+#include "protocol/base/topic_name.h"
 
 namespace quokka::links {
 namespace {
@@ -30,53 +33,65 @@ void log_advances(const Link& before, const Link& after) {
 
 }  // namespace
 
-Uuid draw_id(Random& random) {
-  for (;;) {
-    const uint64_t high = random.next();
-    const Uuid id = Uuid::from_random(high, random.next());
-    if (!id.is_reserved() && !id.str().starts_with('-')) return id;
-  }
-}
-
 LinkControl::LinkControl(NodeContext& context, LinkStore& store, LinkPtr link)
     : context_(context),
       store_(store),
       link_(std::move(link)),
       source_(context, context.loop(), *link_),
-      brokers_(context.broker_client("link-" + link_->name + "-orders", kPollTimeout)),
-      scope_(context.loop()) {}
+      brokers_(context.broker_client("link-" + link_->name + "-orders", kPollTimeout)) {}
+
+const std::string& LinkControl::cluster_id() const {
+  return context_.services().get<const BrokerIdentity>().cluster_id;
+}
 
 LinkPtr LinkControl::link() const {
   if (LinkPtr stored = store_.find(link_->name)) link_ = std::move(stored);
   return link_;
 }
 
-void LinkControl::change(Function<Status(Link&)> change, Function<void(Status)> done) {
-  store_.change(
-      link_->name,
-      [ticket = scope_.ticket(), change = std::move(change)](Link& link) mutable -> Status {
-        if (ticket.is_valid()) return change(link);
-        return Error{ErrorCode::NOT_CONTROLLER, "The controller has changed."};
-      },
-      scope_.bind(std::move(done)));
+Async<Status> LinkControl::change(const Change& change) {
+  const LinkStore::Edit edit = [&](std::optional<Link>& stored) {
+    return stored ? change(*stored) : no_such_link(link_->name);
+  };
+  co_return co_await store_.edit(link_->name, edit);
 }
 
-void LinkControl::remove(Function<void(Status)> done) {
-  store_.edit(
-      link_->name,
-      [](std::optional<Link>& link) {
-        if (link && link->state == LinkState::deleting) link.reset();
-        return Status();
-      },
-      std::move(done));
+Async<Status> LinkControl::update(const Update& update) {
+  Link updated = *link();
+  update(updated);
+  if (updated == *link()) co_return {};
+  const Change apply = [&](Link& stored) {
+    update(stored);
+    return Status();
+  };
+  co_return co_await change(apply);
+}
+
+void LinkControl::prepare_coordinators() {
+  const LinkPtr current = link();
+  for (const auto& [topic, mirror] : current->mirrors)
+    for (int32_t index = 0; index < mirror.partition_count; ++index)
+      if (const auto* found = facts_.progress.find(mirror, index);
+          found != nullptr && found->has_transactions)
+        facts_.coordinator_topics.emplace(kTransactionStateTopic);
+  facts_.obstacles =
+      find_obstacles(facts_.coordinator_topics, *view(), [this](const std::string& topic) {
+        return context_.topic_configs().settings_of(topic)->min_insync_replicas;
+      });
+  if (loop().now() < next_creation_) return;
+  for (const std::string& topic : facts_.coordinator_topics) {
+    if (view()->topic(topic) != nullptr) continue;
+    context_.services().get<TopicCreator>().create_for_coordinator(topic, requester());
+    next_creation_ = loop().now() + Duration::seconds(1);
+  }
 }
 
 std::vector<SealOrder> LinkControl::seal_orders(const Link& link) const {
   const ClusterViewPtr view = context_.view().get();
   std::vector<SealOrder> orders;
   for (const auto& [topic, mirror] : link.mirrors) {
-    if (mirror.state != MirrorState::promoting) continue;
-    SealOrder& order = orders.emplace_back(SealOrder{mirror.id});
+    if (mirror.state != MirrorState::promoting || !facts_.progress.has_reports()) continue;
+    SealOrder& order = orders.emplace_back(SealOrder{mirror.id, {}, facts_.progress.is_current()});
     for (int32_t index = 0; index < mirror.partition_count; ++index) {
       const PartitionView* partition = view->partition(topic, PartitionIndex(index));
       order.leader_epochs.push_back(partition == nullptr ? -1 : partition->leader_epoch.value);
@@ -85,52 +100,39 @@ std::vector<SealOrder> LinkControl::seal_orders(const Link& link) const {
   return orders;
 }
 
-void LinkControl::poll(std::vector<Uuid> realigned, Task done) {
-  const LinkPtr current = link();
-  const LinkOrders orders{.link = current->name,
-                          .revision = current->revision,
+Async<bool> LinkControl::poll(std::vector<Uuid> realigned) {
+  const LinkPtr polled = link();
+  const MonoTime began = loop().now();
+  const LinkOrders orders{.link = polled->name,
+                          .revision = polled->revision,
                           .wants_progress = true,
-                          .seals = seal_orders(*current),
+                          .seals = seal_orders(*polled),
                           .realigned = std::move(realigned),
-                          .cuts = progress_.cuts()};
-  const auto progress = std::make_shared<LinkProgress>();
-  const auto gathering = Gathering::begin(
-      context_.loop(), scope_.bind([this, progress, done = std::move(done)]() mutable {
-        on_polled(std::move(*progress), std::move(done));
-      }));
-  const ClusterViewPtr view = context_.view().get();
-  for (const BrokerView& broker : view->brokers()) {
-    auto take = [progress, id = broker.id](const Result<OrderResults>& results) {
-      if (results)
-        progress->add(id, *results);
-      else
-        progress->add_silent(id, results.error().message);
-    };
-    send_orders(brokers_, broker.id, orders, gathering->expect<Result<OrderResults>>(take));
-  }
-  gathering->all_are_asked();
-}
-
-void LinkControl::on_polled(LinkProgress progress, Task done) {
-  const MonoTime now = context_.loop().now();
-  progress.inherit(progress_, *link(), now - std::exchange(polled_at_, now));
-  progress_ = std::move(progress);
+                          .cuts = facts_.progress.cuts()};
+  const ResultsByBroker responses = co_await send_to_all(context_, brokers_, orders);
+  if (began < facts_.polled_at) co_return true;  // A later poll has overtaken this one.
+  LinkProgress progress;
+  for (const auto& [broker, results] : responses)
+    results ? progress.add(broker, *results) : progress.add_silent(broker, results.error().message);
   const LinkPtr before = link();
-  Link advanced = *before;
-  advance_mirrors(advanced, progress_);
-  if (advanced == *before) return done();
-  change(
-      [this](Link& stored) {
-        advance_mirrors(stored, progress_);
-        return Status();
-      },
-      [this, before, done = std::move(done)](const Status& status) mutable {
-        if (!status)
-          log_warn_every(Duration::seconds(10), "Cannot store the state of link {}: {}",
-                         before->name, status.error().message);
-        log_advances(*before, *link());
-        done();
-      });
+  progress.check_seals(*polled, *view());
+  progress.inherit(facts_.progress, *before, began - std::exchange(facts_.polled_at, began));
+  facts_.progress = std::move(progress);
+  prepare_coordinators();
+  const Update advance = [this](Link& stored) {
+    advance_mirrors(stored, facts_.progress);
+    if (!facts_.progress.silent().empty()) return;
+    if (!facts_.progress.is_current())
+      stored.marks_offsets_since_ms = 0;
+    else if (stored.marks_offsets_since_ms == 0)
+      stored.marks_offsets_since_ms = loop().wall_now().ms;
+  };
+  const Status status = co_await update(advance);
+  if (!status)
+    log_warn_every(Duration::seconds(10), "Cannot store the state of link {}: {}", before->name,
+                   status.error().message);
+  log_advances(*before, *link());
+  co_return true;
 }
 
 }  // namespace quokka::links

@@ -1,55 +1,63 @@
 // What the controller's tasks and commands share for one link.
 #pragma once
 
-#include <string>
+#include <functional>
 #include <vector>
-
 #include "broker/link/link_store.h"
 #include "broker/link/source_client.h"
-#include "coord/link/link_progress.h"
+#include "coord/audit/change_audit.h"
+#include "coord/link/protection.h"
 
 namespace quokka::links {
 
 // It has the client for the source, polls this cluster's brokers, and stores what follows from
-// their reports. LinkSupervisor owns it, and it runs on the coordination loop. No callback runs
-// after it is destroyed, which happens when the link is removed or its source's address changes.
+// their reports. LinkSupervisor owns it, and it runs on the coordination loop. It is destroyed when
+// the link is removed or its source's address changes, after all coroutines that use it.
 class LinkControl {
  public:
+  using Change = std::function<Status(Link&)>;
+  using Update = std::function<void(Link&)>;
+
   // The references must outlive this object.
   LinkControl(NodeContext& context, LinkStore& store, LinkPtr link);
 
   NodeContext& context() const { return context_; }
-  const Scope& scope() const { return scope_; }
-  Scope& scope() { return scope_; }
+  Loop& loop() const { return context_.loop(); }
+  ClusterViewPtr view() const { return context_.view().get(); }
+  const std::string& cluster_id() const;
+  Requester requester() const { return {"link " + link_->name, "", "quokka-link"}; }
   SourceClient& source() { return source_; }
   const LinkTable& all_links() const { return store_.links(); }
   // The latest state, or the last one if the link has just been removed.
   LinkPtr link() const;
-  // The result of the latest poll.
-  const LinkProgress& progress() const { return progress_; }
-  MonoTime polled_at() const { return polled_at_; }
+  LinkFacts& facts() { return facts_; }
+  const LinkFacts& facts() const { return facts_; }
 
-  // Asks all brokers for their progress, and orders the seals of promoting mirrors. The mirrors in
-  // `realigned` may set records aside. `done` runs after the resulting changes are stored.
-  void poll(std::vector<Uuid> realigned, Task done);
-  void change(Function<Status(Link&)> change, Function<void(Status)> done);
-  void remove(Function<void(Status)> done);
+  // Asks all brokers for their progress, orders the seals of promoting mirrors, and stores the
+  // changes that follow. The mirrors in `realigned` may set records aside.
+  Async<bool> poll(std::vector<Uuid> realigned);
+  Async<bool> poll() { return poll({}); }
+  Async<Status> change(const Change& change);
+  // The same for periodic work. It leaves ZooKeeper alone if link() would not change.
+  Async<Status> update(const Update& update);
+  // Creates the internal topics that the applications will need, because that is impossible with a
+  // broker down, and notes which of them do not work.
+  void prepare_coordinators();
 
  private:
   std::vector<SealOrder> seal_orders(const Link& link) const;
-  void on_polled(LinkProgress progress, Task done);
 
   NodeContext& context_;
   LinkStore& store_;
   mutable LinkPtr link_;
   SourceClient source_;
   BrokerClient brokers_;
-  LinkProgress progress_;
-  MonoTime polled_at_;
-  Scope scope_;
+  LinkFacts facts_;
+  MonoTime next_creation_;
 };
 
-// Returns an id that Kafka would accept for a topic.
-Uuid draw_id(Random& random);
+inline auto random_of(NodeContext& context) {
+  return [&random = context.ports().random] { return random.next(); };
+}
 
 }  // namespace quokka::links

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/log/log_directories.h"
 #include "coord/link/link_edits.h"
 #include "coord/link/link_json.h"
 #include "coord/link/link_report.h"
@@ -16,12 +17,18 @@ constexpr size_t kRequestsMax = 256;
 bool is_setup(const LinkCommand& command) {
   return !command.is_repeated &&
          (command.action == LinkAction::create || command.action == LinkAction::alter ||
-          command.action == LinkAction::reverse);
+          command.action == LinkAction::reverse || command.action == LinkAction::revert);
+}
+
+bool has_lost_mirrors(NodeContext& context, const std::string& link) {
+  const auto lost = context.services().get<LogDirectories>().lost_mirrors();
+  return std::ranges::any_of(lost, [&](const auto& each) { return each.second == link; });
 }
 
 void audit(const LinkCommand& command, const Requester& requester) {
   std::string change = fmt::format("Link {}: {}", command.name, name(command.action));
   if (command.accepts_differences) change += " --accept-differences";
+  if (command.adopts) change += " --adopt";
   if (!command.selected_topics.empty())
     change += " of topics " + audit_quoted(joined(command.selected_topics, ", "));
   if (command.changes.source_servers)
@@ -47,14 +54,15 @@ void LinkCoordinator::follow_store() {
       supervisors_[name] = std::make_unique<LinkSupervisor>(context_, store_, link);
 }
 
-uint64_t LinkCoordinator::admit(Reported done) {
+uint64_t LinkCoordinator::admit(Reported done, int64_t timeout_ms) {
   if (requests_.size() >= kRequestsMax) {
     done(Error{ErrorCode::REQUEST_TIMED_OUT, "The controller has too many requests about links."});
     return 0;
   }
   const uint64_t request = ++last_request_;
-  requests_[request].done = std::move(done);
-  scope_.call_after(kResponseTimeMax, [this, request] {
+  requests_[request] = {std::move(done), std::make_unique<Scope>(context_.loop())};
+  const bool is_shorter = timeout_ms > 0 && timeout_ms < kResponseTimeMax.to_millis();
+  scope_.call_after(is_shorter ? Duration::millis(timeout_ms) : kResponseTimeMax, [this, request] {
     respond(request, Error{ErrorCode::REQUEST_TIMED_OUT,
                            "The controller has not finished in time, because ZooKeeper or the "
                            "source responds too slowly"});
@@ -65,8 +73,6 @@ uint64_t LinkCoordinator::admit(Reported done) {
 void LinkCoordinator::respond(uint64_t request, Result<LinksReport> result) {
   auto found = requests_.extract(request);
   if (found.empty()) return;
-  // The setup may be the caller.
-  scope_.post([ended = std::move(found.mapped().setup)] {});
   found.mapped().done(std::move(result));
 }
 
@@ -79,25 +85,47 @@ void LinkCoordinator::run(const LinkCommand& command, const Requester& requester
   if (const Status valid = check_link_name(command.name); !valid) return done(valid.error());
   if (command.action == LinkAction::remove && !command.selected_topics.empty())
     return done(invalid_request("`delete` concerns the whole link, and takes no --topic."));
-  const uint64_t request = admit(std::move(done));
+  const uint64_t request = admit(std::move(done), command.timeout_ms);
   if (request == 0) return;
-  auto finish = scope_.bind([this, request, command, requester](Result<LinksReport> result) {
-    if (result && command.is_executed && !command.is_repeated) audit(command, requester);
-    respond(request, std::move(result));
-  });
-  if (is_setup(command)) {
-    std::unique_ptr<LinkSetup>& setup = requests_.at(request).setup;
-    setup = std::make_unique<LinkSetup>(context_, store_, command);
-    return setup->run(std::move(finish));
+  spawn(*requests_.at(request).scope, perform(request, command),
+        [this, request, command, requester](Result<LinksReport> result) {
+          if (result && command.is_executed && !command.is_repeated) audit(command, requester);
+          respond(request, std::move(result));
+        });
+}
+
+Async<Result<LinksReport>> LinkCoordinator::perform(uint64_t request, LinkCommand command) {
+  const LinkAction action = command.action;
+  if (is_setup(command)) co_return co_await set_up_link(context_, store_, command);
+  Result<LinksReport> result = no_such_link(command.name);
+  if (action == LinkAction::fence || action == LinkAction::unfence) {
+    result = co_await fence_topics(context_, store_, command);
+  } else if (supervisors_.contains(command.name)) {
+    LinkSupervisor& supervisor = *supervisors_.at(command.name);
+    requests_.at(request).supervisor = &supervisor;
+    result = co_await supervisor.run(command);
+    requests_.at(request).supervisor = nullptr;
   }
-  const auto supervisor = supervisors_.find(command.name);
-  if (supervisor != supervisors_.end()) {
-    if (command.action != LinkAction::remove)
-      requests_.at(request).supervisor = supervisor->second.get();
-    return supervisor->second->run(command, std::move(finish));
+  if (action == LinkAction::remove && !store_.find(command.name) &&
+      has_lost_mirrors(context_, command.name)) {
+    const LinkOrders orders{.link = command.name, .forgets_lost_mirrors = command.is_executed};
+    const auto forgotten = co_await ask_all_brokers(context_, orders);
+    if (!forgotten) co_return forgotten.error();
+    result = LinksReport();
+    result->steps.emplace_back("Keep the former mirrors of this link as ordinary topics.");
   }
-  const bool is_deleted = command.action == LinkAction::remove && command.is_repeated;
-  respond(request, is_deleted ? Result<LinksReport>(LinksReport()) : no_such_link(command.name));
+  if (action != LinkAction::remove && action != LinkAction::unfence) co_return result;
+  if (!result && command.is_repeated && !store_.find(command.name)) co_return LinksReport();
+  if (!result || !command.is_executed || !result->waits_for.empty()) co_return result;
+  const LinkStore::Edit remove = [action](std::optional<Link>& link) {
+    if (link &&
+        (action == LinkAction::remove ? link->state == LinkState::deleting
+                                      : link->source_cluster_id.empty() && link->fenced.empty()))
+      link.reset();
+    return Status();
+  };
+  const Status removed = co_await store_.edit(command.name, remove);
+  co_return removed ? result : removed.error();
 }
 
 void LinkCoordinator::report(const LinkQuery& query, Reported done) {
@@ -125,11 +153,15 @@ Problems LinkCoordinator::find_problems(const Question& question) const {
   for (const auto& [name, supervisor] : supervisors_)
     for (Problem& each : problems_of(supervisor->report(false), question))
       problems.push_back(std::move(each));
+  const auto lost = context_.services().get<LogDirectories>().lost_mirrors();
+  for (Problem& each : problems_of_lost_mirrors(lost, *context_.view().get(), question))
+    problems.push_back(std::move(each));
   return problems;
 }
 
 void LinkCoordinator::update_metrics(LinkMetrics& metrics) const {
-  for (const auto& [name, supervisor] : supervisors_) metrics.set_syncs(name, supervisor->syncs());
+  for (const auto& [name, supervisor] : supervisors_)
+    metrics.set_report(name, supervisor->report(false));
 }
 
 }  // namespace quokka::links

@@ -35,12 +35,13 @@ class LinkCoordinator {
  private:
   struct Request {
     Reported done;
-    std::unique_ptr<LinkSetup> setup{};
-    const LinkSupervisor* supervisor = nullptr;  // whose end would leave it without a response
+    std::unique_ptr<Scope> scope{};              // owns the command's coroutine
+    const LinkSupervisor* supervisor = nullptr;  // that the coroutine uses
   };
 
   // Returns the request's number, or 0 if it was rejected.
-  uint64_t admit(Reported done);
+  uint64_t admit(Reported done, int64_t timeout_ms = 0);
+  Async<Result<LinksReport>> perform(uint64_t request, LinkCommand command);
   // Only the first call for a request counts.
   void respond(uint64_t request, Result<LinksReport> result);
 

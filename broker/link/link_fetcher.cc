@@ -5,6 +5,7 @@
 
 #include "broker/link/link_metrics.h"
 #include "broker/log/log_directories.h"
+#include "broker/peers/leader_epoch_requester.h"
 #include "broker/replica/replica_table.h"
 #include "protocol/base/log.h"
 
@@ -23,19 +24,20 @@ constexpr Duration kStaleMetadataMax = Duration::seconds(30);
 LinkFetcher::LinkFetcher(NodeContext& context, Loop& loop, TailRemover& tails, LinkPtr link)
     : context_(context),
       link_(std::move(link)),
-      source_(context, loop, *link_),
+      source_(context, loop, *link_, kFetchTimeout),
       bytes_in_(
           context.metrics().shared_meter(kLinkFamily, kBytesInMetric, {{"link", link_->name}})),
       place_([this](const MirroredPartitionPtr& partition) { place(partition); }),
-      checker_(source_, context.pool(), tails, place_),
+      checker_(source_, budget_, context.pool(), tails, place_),
       scope_(loop) {}
 
 bool LinkFetcher::can_take(const Link& link) const {
   return source_.serves(link) && link.options.connections == link_->options.connections;
 }
 
-void LinkFetcher::set_link(LinkPtr link) {
+void LinkFetcher::set_link(LinkPtr link, int64_t bytes_max) {
   link_ = std::move(link);
+  budget_.set_memory(bytes_max);
   budget_.set_throttle(link_->options.throttle);
   find_partitions();
 }
@@ -77,6 +79,7 @@ MirroredPartitionPtr LinkFetcher::adopt(const PartitionPtr& replica, const Mirro
   }
   const bool is_stopped =
       std::ranges::binary_search(mirror.stopped_partitions, replica->name().partition.value);
+  partition->follows_deletions = link_->options.follows_deletions;
   partition->stored_stop = is_stopped ? mirror.stop_reason : "";
   const bool is_wanted =
       mirror.is_fetched() && !mirror.is_paused && !is_stopped && link_->state != LinkState::paused;
@@ -97,6 +100,7 @@ void LinkFetcher::tick() {
   bool is_any_wanted = false, is_any_busy = false;
   for (const auto& [name, partition] : partitions_) {
     if (partition->lane == nullptr || !partition->is_wanted) place(partition);
+    partition->follow_high_watermark();
     follow_start(*partition);
     is_any_wanted = is_any_wanted || partition->is_wanted;
     is_any_busy = is_any_busy || (partition->is_busy && partition->lane == nullptr);
@@ -115,6 +119,12 @@ void LinkFetcher::place(const MirroredPartitionPtr& partition) {
   if (partition->cursor.step() == Step::detached)
     partition->fail({ErrorCode::OFFSET_OUT_OF_RANGE, partition->cursor.reason()}, now);
   const Step step = partition->cursor.step();
+  // Skipped records may include an abort marker, so the records before them are deleted first.
+  const bool skips =
+      (step == Step::copy || step == Step::fill) && partition->cursor.offset() > partition->log_end;
+  if (skips && partition->follows_deletions && partition->followed_start < partition->log_end &&
+      partition->lane == nullptr)
+    return;
   const bool may_copy = partition->is_wanted && step == Step::copy && partition->route &&
                         !partition->awaits_followers();
   if (partition->lane != nullptr && !may_copy) partition->lane->remove(*partition);
@@ -148,7 +158,7 @@ void LinkFetcher::follow_start(MirroredPartition& partition) const {
   const Offset start = link_->options.follows_deletions && !is_held ? partition.source_start
                                                                     : partition.first_offset;
   if (start > partition.followed_start && partition.is_wanted &&
-      partition.cursor.step() == MirrorCursor::Step::copy)
+      (partition.cursor.is_proven() || partition.cursor.step() == MirrorCursor::Step::fill))
     partition.followed_start = partition.log.raise_start(start);
 }
 
@@ -163,10 +173,10 @@ void LinkFetcher::ask_metadata() {
       topics.insert(partition->source.topic);
       asked.emplace_back(partition, partition->round);
     }
-    source_.describe({std::vector(topics.begin(), topics.end())},
-                     [this, asked = std::move(asked)](const Result<SourceCluster>& cluster) {
-                       on_metadata(cluster, asked);
-                     });
+    spawn(scope_, source_.describe_topics({topics.begin(), topics.end()}),
+          [this, asked = std::move(asked)](const Result<SourceCluster>& cluster) {
+            on_metadata(cluster, asked);
+          });
   });
 }
 
@@ -219,34 +229,43 @@ void LinkFetcher::seal(const std::vector<SealOrder>& orders) {
   for (const auto& [name, partition] : partitions_) {
     const auto order = by_mirror.find(partition->mirror_id);
     const auto index = static_cast<size_t>(name.partition.value);
-    if (order == by_mirror.end() || partition->seal || partition->is_sealing ||
+    if (order == by_mirror.end() || partition->is_sealing ||
         link_->mirrors.at(name.topic).state != MirrorState::promoting ||
         index >= order->second->leader_epochs.size() ||
         order->second->leader_epochs[index] != partition->log.epoch().value)
       continue;
+    if (partition->seal) {
+      request_era(*partition);
+      continue;
+    }
     partition->is_sealing = true;
     const WallTime promoted_at{link_->mirrors.at(name.topic).promotion.at_ms};
     partition->on_disk(
         scope_,
-        [log = partition->log, promoted_at, now = scope_.loop().wall_now()] {
-          return log.seal(promoted_at, now);
-        },
+        [log = partition->log, promoted_at, now = scope_.loop().wall_now(),
+         uses_era = order->second->uses_era] { return log.seal(promoted_at, now, uses_era); },
         [this, sealed = partition](Result<Seal> result) {
           sealed->is_sealing = false;
           if (result)
             sealed->seal = *std::move(result);
           else
             sealed->fail(result.error(), scope_.loop().now());
+          request_era(*sealed);
         });
   }
+}
+
+void LinkFetcher::request_era(const MirroredPartition& partition) {
+  if (partition.seal && partition.seal->needs_era)
+    context_.services().get<LeaderEpochRequester>().request_era(partition.log.replica()->name(),
+                                                                partition.log.epoch());
 }
 
 bool LinkFetcher::is_sealing() const {
   return std::ranges::any_of(partitions_, [](const auto& each) {
     const MirroredPartition& partition = *each.second;
     return partition.is_sealing ||
-           (partition.seal &&
-            facts_of(*partition.log.replica()).high_watermark < partition.seal->end);
+           (partition.seal && !partition.is_sealed(facts_of(*partition.log.replica())));
   });
 }
 
@@ -258,9 +277,10 @@ std::vector<MirrorProgress> LinkFetcher::progress() {
       mirrors.push_back({partition->mirror_id, partition->attempt});
     if (partition->lane != nullptr) partition->lane->credit(*partition);
     PartitionProgress& told = mirrors.back().partitions.emplace_back(partition->progress(now));
-    if (partition->lane == nullptr || !partition->lane->is_overdue()) continue;
+    std::string why = partition->lane == nullptr ? "" : partition->lane->why_overdue();
+    if (why.empty()) continue;
     told.phase = PartitionPhase::stalled;
-    told.problem = "Its leader in the source does not respond.";
+    told.problem = std::move(why);
   }
   return mirrors;
 }

@@ -22,7 +22,7 @@ class LinkFetcher {
 
   // False if the link needs a new fetcher, because its connections have changed.
   bool can_take(const Link& link) const;
-  void set_link(LinkPtr link);
+  void set_link(LinkPtr link, int64_t bytes_max);
   // Is called when this broker's roles may have changed.
   void find_partitions();
 
@@ -42,6 +42,7 @@ class LinkFetcher {
   void place(const MirroredPartitionPtr& partition);
   FetchLane& lane_for(const MirroredPartition& partition, const HostPort& broker);
   void follow_start(MirroredPartition& partition) const;
+  void request_era(const MirroredPartition& partition);
   void ask_metadata();
   void on_metadata(const Result<SourceCluster>& cluster, const Rounds& asked);
   void route(MirroredPartition& partition, const SourceCluster& cluster) const;

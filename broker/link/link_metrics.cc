@@ -10,7 +10,7 @@ LinkMetrics::LinkMetrics(Registry& registry)
       collector_(registry.collect([this](MetricSink& sink) { collect(sink); })) {
   registry.describe(kLinkFamily,
                     "The lag, state and traffic of the mirrored partitions that this broker leads, "
-                    "and on the controller the age of each sync of a link");
+                    "and on the controller the protection of each link and the age of its syncs");
 }
 
 void LinkMetrics::set_progress(const Link& link, const std::vector<MirrorProgress>& mirrors) {
@@ -22,7 +22,9 @@ void LinkMetrics::set_progress(const Link& link, const std::vector<MirrorProgres
     if (found == by_id.end() || !mirror.is_fetched()) continue;
     TopicFigures& figures = topics[topic];
     figures.is_paused = mirror.is_paused || link.state == LinkState::paused;
-    for (const PartitionProgress& each : found->second->partitions) {
+    for (PartitionProgress each : found->second->partitions) {
+      each.hide_unproven_lag();
+      figures.is_known = figures.is_known && each.lag_records >= 0;
       figures.lag_records += std::max<int64_t>(0, each.lag_records);
       figures.lag_ms = std::max(figures.lag_ms, each.lag_ms);
       if (each.phase == PartitionPhase::stalled) ++figures.stalled;
@@ -34,9 +36,9 @@ void LinkMetrics::set_progress(const Link& link, const std::vector<MirrorProgres
   links_[link.name].topics = std::move(topics);
 }
 
-void LinkMetrics::set_syncs(const std::string& link, std::vector<SyncReport> syncs) {
+void LinkMetrics::set_report(const std::string& link, std::optional<LinkReport> report) {
   const MutexLock lock(mutex_);
-  links_[link].syncs = std::move(syncs);
+  links_[link].report = std::move(report);
 }
 
 void LinkMetrics::keep_only(const LinkTable& links) {
@@ -56,13 +58,25 @@ void LinkMetrics::collect(MetricSink& sink) const {
   for (const auto& [link, figures] : links_) {
     for (const auto& [topic, each] : figures.topics) {
       const Labels labels{{"link", link}, {"topic", topic}};
-      sink.gauge(kLinkFamily, "LagRecords", labels, static_cast<double>(each.lag_records));
-      sink.gauge(kLinkFamily, "LagSeconds", labels, static_cast<double>(each.lag_ms) / 1000);
+      if (each.is_known || each.lag_records > 0)
+        sink.gauge(kLinkFamily, "LagRecords", labels, static_cast<double>(each.lag_records));
+      if (each.is_known || each.lag_ms > 0)
+        sink.gauge(kLinkFamily, "LagSeconds", labels, static_cast<double>(each.lag_ms) / 1000);
       sink.gauge(kLinkFamily, "StoppedPartitions", labels, static_cast<double>(each.stopped));
       sink.gauge(kLinkFamily, "StalledPartitions", labels, static_cast<double>(each.stalled));
       sink.gauge(kLinkFamily, "Paused", labels, each.is_paused ? 1 : 0);
     }
-    for (const SyncReport& sync : figures.syncs)
+    if (!figures.report) continue;
+    const LinkReport& report = *figures.report;
+    if (report.state <= LinkState::paused)
+      sink.gauge(kLinkFamily, "Protected", {{"link", link}}, report.is_protected ? 1 : 0);
+    sink.gauge(kLinkFamily, "SplitTopics", {{"link", link}},
+               static_cast<double>(std::ranges::count(report.gaps, "link-split", &LinkGap::kind)));
+    for (const MirrorReport& mirror : report.mirrors)
+      if (mirror.protection.age_ms >= 0)
+        sink.gauge(kLinkFamily, "RecoveryPointSeconds", {{"link", link}, {"topic", mirror.topic}},
+                   static_cast<double>(mirror.protection.age_ms) / 1000);
+    for (const SyncReport& sync : report.syncs)
       sink.gauge(kLinkFamily, "SyncAgeSeconds", {{"link", link}, {"sync", sync.name}},
                  static_cast<double>(sync.age_ms) / 1000);
   }

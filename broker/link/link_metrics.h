@@ -1,5 +1,5 @@
 // The metrics of links: the lag of the partitions that this broker leads, and on the controller the
-// age of each sync.
+// protection and the age of each sync.
 #pragma once
 
 #include <map>
@@ -23,18 +23,19 @@ class LinkMetrics {
   LinkMetrics& operator=(const LinkMetrics&) = delete;
 
   void set_progress(const Link& link, const std::vector<MirrorProgress>& mirrors);
-  void set_syncs(const std::string& link, std::vector<SyncReport> syncs);
+  // Only the controller has a report.
+  void set_report(const std::string& link, std::optional<LinkReport> report);
   // Removes the series of all other links.
   void keep_only(const LinkTable& links);
 
  private:
   struct TopicFigures {
     int64_t lag_records = 0, lag_ms = 0, stopped = 0, stalled = 0;
-    bool is_paused = false;
+    bool is_paused = false, is_known = true;
   };
   struct LinkFigures {
     std::map<std::string, TopicFigures> topics;
-    std::vector<SyncReport> syncs;
+    std::optional<LinkReport> report;
   };
 
   void collect(MetricSink& sink) const EXCLUDES(mutex_);

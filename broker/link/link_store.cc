@@ -18,7 +18,7 @@ size_t extent_of(const std::optional<Link>& link) {
 }
 
 Result<ZnodeWrite> edit_znode(const std::string& link_name, const StoredZnode& now,
-                              LinkStore::Edit& edit) {
+                              const LinkStore::Edit& edit) {
   std::optional<Link> before;
   if (now.exists) {
     Result<Link> stored = decode_link(link_name, now.data.value_or(""));
@@ -36,14 +36,8 @@ Result<ZnodeWrite> edit_znode(const std::string& link_name, const StoredZnode& n
 
 }  // namespace
 
-Error no_such_link(const std::string& link_name) {
-  return invalid_request("This cluster has no link " + link_name +
-                         ". `quokka link status` lists its links. --bootstrap-server must name "
-                         "the destination cluster.");
-}
-
-LinkStore::LinkStore(ZookeeperSession& session, Task on_read)
-    : session_(session), on_read_(std::move(on_read)) {
+LinkStore::LinkStore(Loop& loop, ZookeeperSession& session, Task on_read)
+    : loop_(loop), session_(session), on_read_(std::move(on_read)) {
   session_.add_listener(*this);
 }
 
@@ -134,29 +128,20 @@ void LinkStore::finish_read(ZkOutcome outcome) {
   read();
 }
 
-void LinkStore::edit(const std::string& link_name, Edit edit, Function<void(Status)> done) {
-  compare_and_set(
-      session_, link_path(link_name),
-      [link_name, edit = std::move(edit)](const StoredZnode& now) mutable {
-        return edit_znode(link_name, now, edit);
-      },
-      [this, done = std::move(done)](Status written) mutable {
-        if (!written) return done(std::move(written));
-        // The damaged znode of another link must not fail this change.
-        refresh([this, done = std::move(done)](Status read_status) mutable {
-          done(has_failed_ ? std::move(read_status) : Status());
-        });
-      });
-}
-
-void LinkStore::change(const std::string& link_name, Function<Status(Link&)> change,
-                       Function<void(Status)> done) {
-  edit(
-      link_name,
-      [link_name, change = std::move(change)](std::optional<Link>& link) mutable -> Status {
-        return link ? change(*link) : no_such_link(link_name);
-      },
-      std::move(done));
+Async<Status> LinkStore::edit(std::string link_name, const Edit& edit) {
+  Awaited<Status> write(loop_), reading(loop_);
+  auto guarded = [&,
+                  ticket = write.scope().ticket()](const StoredZnode& now) -> Result<ZnodeWrite> {
+    if (!ticket.is_valid()) return Error{ErrorCode::NOT_CONTROLLER, "The command has ended."};
+    return edit_znode(link_name, now, edit);
+  };
+  compare_and_set(session_, link_path(link_name), std::move(guarded), write.callback());
+  const Status written = co_await write;
+  if (!written) co_return written;
+  refresh(reading.callback());
+  const Status status = co_await reading;
+  // The damaged znode of another link must not fail this change.
+  co_return status.code() == ErrorCode::REQUEST_TIMED_OUT ? status : Status();
 }
 
 }  // namespace quokka::links

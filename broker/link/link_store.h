@@ -7,6 +7,7 @@
 
 #include "coord/link/link.h"
 #include "coord/session/zookeeper_session.h"
+#include "protocol/base/async.h"
 #include "protocol/base/result.h"
 
 namespace quokka::links {
@@ -17,10 +18,10 @@ class LinkStore final : private ZookeeperListener {
  public:
   // Is called again if another writer was faster, and possibly on top of its own change. The link
   // is nullopt if it does not exist, and resetting it removes the znode.
-  using Edit = Function<Status(std::optional<Link>&)>;
+  using Edit = std::function<Status(std::optional<Link>&)>;
 
   // `on_read` runs after each successful read. The session must outlive this object.
-  LinkStore(ZookeeperSession& session, Task on_read);
+  LinkStore(Loop& loop, ZookeeperSession& session, Task on_read);
   ~LinkStore();
   LinkStore(const LinkStore&) = delete;
   LinkStore& operator=(const LinkStore&) = delete;
@@ -33,11 +34,8 @@ class LinkStore final : private ZookeeperListener {
   void refresh(Function<void(Status)> done);
   // Repeats a read that has failed.
   void tick();
-  // links() has the change when `done` reports success.
-  void edit(const std::string& link_name, Edit edit, Function<void(Status)> done);
-  // Like edit(), but it fails if the link does not exist.
-  void change(const std::string& link_name, Function<Status(Link&)> change,
-              Function<void(Status)> done);
+  // links() has the change on success. `edit` is not called after a cancellation.
+  Async<Status> edit(std::string link_name, const Edit& edit);
 
  private:
   void on_session(SessionEvent event) override;
@@ -48,6 +46,7 @@ class LinkStore final : private ZookeeperListener {
                const ZnodeStat& stat);
   void finish_read(ZkOutcome outcome);
 
+  Loop& loop_;
   ZookeeperSession& session_;
   Task on_read_;
   LinkTable links_;
@@ -61,7 +60,5 @@ class LinkStore final : private ZookeeperListener {
   ZkOutcome failure_ = ZkOutcome::ok;
   Status parsed_;
 };
-
-Error no_such_link(const std::string& link_name);
 
 }  // namespace quokka::links

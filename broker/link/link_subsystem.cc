@@ -26,7 +26,7 @@ Function<void(Result<LinksReport>)> as_json(ClusterLinks::Responded done) {
 LinksReport stored_report(const LinkTable& links, const std::string& wanted) {
   LinksReport report;
   for (const auto& [name, link] : links)
-    if (wanted.empty() || name == wanted) report.links.push_back(report_of(*link, nullptr, false));
+    if (wanted.empty() || name == wanted) report.links.push_back(stored_report_of(*link));
   return report;
 }
 
@@ -38,7 +38,7 @@ Result<std::string> forwarded_report(const Result<Answer<DescribeClusterResponse
                  std::string(response.error_message.value_or(name(response.error_code)))};
   if (response.link_report.empty())
     return Error{ErrorCode::UNSUPPORTED_VERSION,
-                 "The controller runs Apache Kafka or an earlier release, which has no links."};
+                 "The controller runs Apache Kafka or Quokka 0.3.0 or older, which has no links."};
   return std::string(text_of(response.link_report));
 }
 
@@ -48,7 +48,7 @@ Result<std::string> forwarded_report(const Result<Answer<DescribeClusterResponse
 struct LinkSubsystem::Parts {
   Parts(NodeContext& context, Task on_read)
       : metrics(context.metrics()),
-        store(context.services().get<ZookeeperSession>(), std::move(on_read)),
+        store(context.loop(), context.services().get<ZookeeperSession>(), std::move(on_read)),
         mirrors(context, store, metrics),
         controller(context.broker_client("links", links::kForwardTimeout)) {}
 
@@ -82,7 +82,8 @@ bool LinkSubsystem::follow_controller() {
   if (!is_wanted && coordinator) {
     coordinator->resign();
     coordinator.reset();
-    for (const auto& [name, link] : parts_->store.links()) parts_->metrics.set_syncs(name, {});
+    for (const auto& [name, link] : parts_->store.links())
+      parts_->metrics.set_report(name, std::nullopt);
   }
   return is_wanted;
 }
@@ -150,10 +151,11 @@ void LinkSubsystem::obey(std::string orders, Responded done) {
   context_.loop().post(
       [this, parsed = links::parse_link_orders(orders), done = std::move(done)]() mutable {
         if (!parsed) return done(parsed.error());
-        parts_->mirrors.obey(*std::move(parsed),
-                             [done = std::move(done)](const links::OrderResults& results) mutable {
-                               done(json_of(results));
-                             });
+        parts_->mirrors.obey(
+            *std::move(parsed),
+            [done = std::move(done)](const Result<links::OrderResults>& results) mutable {
+              done(results ? Result<std::string>(json_of(*results)) : results.error());
+            });
       });
 }
 

@@ -4,6 +4,8 @@
 
 #include "broker/link/acl_sync.h"
 #include "broker/link/mirror_commands.h"
+#include "broker/link/source_watch.h"
+#include "coord/link/command_rules.h"
 #include "coord/link/link_report.h"
 #include "coord/link/topic_selection.h"
 
@@ -13,38 +15,34 @@ namespace {
 constexpr Duration kSupervisorTick = Duration::millis(250), kPollInterval = Duration::seconds(5);
 constexpr Duration kPromotionPollInterval = Duration::seconds(1), kFreshFor = Duration::millis(200);
 constexpr Duration kSyncRetryMax = Duration::seconds(2);
-constexpr size_t kListedClashesMax = 100;
+// A failover must not depend on the source.
+constexpr Duration kSourceCheckMax = Duration::seconds(3);
 
 }  // namespace
 
 LinkSupervisor::LinkSupervisor(NodeContext& context, LinkStore& store, LinkPtr link)
     : control_(context, store, link),
       topics_(control_),
-      configs_(control_),
       offsets_(control_),
-      topic_task_(link->name, "topics", context.loop(),
-                  [this](SyncTask::Done done) { topics_.run(std::move(done)); }),
-      config_task_(link->name, "configs", context.loop(),
-                   [this](SyncTask::Done done) {
-                     configs_.run(std::exchange(is_next_config_sync_complete_, false),
-                                  std::move(done));
-                   }),
-      offset_task_(link->name, "offsets", context.loop(),
-                   [this](SyncTask::Done done) { offsets_.run(std::move(done)); }),
-      acl_task_(link->name, "acls", context.loop(),
-                [this](SyncTask::Done done) { sync_acls(control_, std::move(done)); }),
-      promoter_(control_, {[this](SyncTask::Done done) { topic_task_.run(std::move(done)); },
-                           [this](const auto& topics, SyncTask::Done done) {
-                             sync_for_the_last_time(topics, std::move(done));
-                           },
-                           [this](const auto& topics) { return promotion_warnings(topics); },
-                           [this] { return topics_.clashes(); }}) {
+      configs_(control_, offsets_.ledger()),
+      topic_task_(link->name, "topics", context.loop(), [this] { return topics_.run(); }),
+      config_task_(link->name, "configs", context.loop(), [this] { return configs_.run(); }),
+      offset_task_(link->name, "offsets", context.loop(), [this] { return offsets_.run(); }),
+      acl_task_(link->name, "acls", context.loop(), [this] { return sync_acls(control_); }),
+      deletion_task_(link->name, "the deletion of mirrors", context.loop(),
+                     [this] { return topics_.forget_deleted_topics(); }),
+      watch_task_(link->name, "the state of its former source", context.loop(),
+                  [this] { return watch_former_source(control_); }),
+      promoter_(control_, {[this] { return topic_task_.run(); },
+                           [this](const auto& topics) { return sync_for_the_last_time(topics); },
+                           [this](const auto& topics) { return warnings_for(topics); }}),
+      scope_(context.loop()) {
   // The brokers may know of promotions that a restored ZooKeeper lacks, so they are asked first.
-  control_.poll({}, [this] { tick(); });
+  spawn(scope_, control_.poll(), [this](bool) { tick(); });
 }
 
 void LinkSupervisor::tick() {
-  control_.scope().call_after(kSupervisorTick, [this] { tick(); });
+  scope_.call_after(kSupervisorTick, [this] { tick(); });
   const LinkPtr link = control_.link();
   const MonoTime now = control_.context().loop().now();
   Duration interval = Duration::millis(link->options.sync_interval_ms);
@@ -52,9 +50,9 @@ void LinkSupervisor::tick() {
   const bool is_promoting = std::ranges::any_of(
       link->mirrors, [](const auto& each) { return each.second.state == MirrorState::promoting; });
   const Duration poll_interval = is_promoting ? kPromotionPollInterval : kPollInterval;
-  if (now - control_.polled_at() >= std::min(interval, poll_interval) &&
+  if (now - control_.facts().polled_at >= std::min(interval, poll_interval) &&
       !std::exchange(is_polling_, true))
-    control_.poll({}, [this] { is_polling_ = false; });
+    spawn(scope_, control_.poll(), [this](bool) { is_polling_ = false; });
   if (std::ranges::any_of(syncs(), [](const SyncReport& each) { return !each.error.empty(); }))
     interval = std::min(interval, kSyncRetryMax);
   if (link->options == synced_options_ && now - synced_at_ < interval) return;
@@ -65,7 +63,8 @@ void LinkSupervisor::tick() {
 
 void LinkSupervisor::run_syncs() {
   const LinkPtr link = control_.link();
-  topics_.forget_deleted_topics();
+  deletion_task_.run_if_idle();
+  watch_task_.run_if_idle();
   const auto run_if = [&](bool is_wanted, SyncTask& task) {
     if (is_wanted && link->state == LinkState::active)
       task.run_if_idle();
@@ -78,89 +77,94 @@ void LinkSupervisor::run_syncs() {
   run_if(link->options.copies_acls, acl_task_);
 }
 
-void LinkSupervisor::sync_for_the_last_time(const std::vector<std::string>& topics,
-                                            Function<void(Status)> done) {
-  const auto status = std::make_shared<Status>();
-  const auto gathering = Gathering::begin(
-      control_.context().loop(),
-      control_.scope().bind([status, done = std::move(done)]() mutable { done(*status); }));
-  const auto take = [status](const Status& each) {
-    if (!each) *status = each;
-  };
+Async<Status> LinkSupervisor::sync_for_the_last_time(const std::vector<std::string>& topics) {
   const LinkOptions options = control_.link()->options;
-  // A config that this cluster rejects loses no record. It is among the warnings.
-  is_next_config_sync_complete_ = true;
-  config_task_.run(gathering->expect<Status>([](const Status&) {}));
+  std::vector<Async<Status>> runs;
   if (options.copies_offsets) {
     offsets_.make_next_run_final(topics);
-    offset_task_.run(gathering->expect<Status>(take));
+    runs.push_back(offset_task_.run());
   }
-  if (options.copies_acls) acl_task_.run(gathering->expect<Status>(take));
-  gathering->all_are_asked();
+  if (options.copies_acls) runs.push_back(acl_task_.run());
+  const Status status = co_await first_error(runs);
+  // A config that this cluster rejects loses no record. It is among the warnings.
+  configs_.make_next_run_complete();
+  [[maybe_unused]] const Status configs = co_await config_task_.run();
+  co_return status;
 }
 
-std::vector<std::string> LinkSupervisor::promotion_warnings(
+std::vector<std::string> LinkSupervisor::warnings_for(
     const std::vector<std::string>& topics) const {
-  std::vector<std::string> warnings = offsets_.warnings(topics);
+  std::vector<std::string> warnings = promotion_warnings(topics, control_.facts());
+  if (const auto groups = offsets_.ledger().active_groups(topics); !groups.empty())
+    warnings.push_back(
+        "These groups still have members in the source, and what they commit there after the "
+        "promotion is not copied: " +
+        list_text(groups) + ".");
   if (const std::string error = config_task_.report().error; !error.empty())
-    warnings.push_back("Some topic configs were not copied. " + error);
-  add_clashes(warnings);
+    warnings.push_back("Some configs were not copied. " + error);
   return warnings;
 }
 
-void LinkSupervisor::add_clashes(std::vector<std::string>& warnings) const {
-  const LinkPtr link = control_.link();
-  const ClusterViewPtr view = control_.context().view().get();
-  std::vector<std::string> deleted;
-  for (const auto& [topic, mirror] : link->mirrors)
-    if (is_deleted_after_promotion(*link, topic, *view)) deleted.push_back(topic);
-  // Only an active link looks for clashes, which include these topics.
-  if (link->state != LinkState::active && !deleted.empty())
-    warnings.push_back("These topics were deleted after their promotion: " + list_text(deleted) +
-                       ".");
-  const std::vector<std::string>& clashes = topics_.clashes();
-  warnings.insert(warnings.end(), clashes.begin(),
-                  clashes.begin() + std::min<ptrdiff_t>(std::ssize(clashes), kListedClashesMax));
+Async<Result<LinksReport>> LinkSupervisor::run(const LinkCommand& command) {
+  const LinkAction action = command.action;
+  if (!command.is_repeated && (action == LinkAction::promote || action == LinkAction::failover)) {
+    const Status checked = co_await check_promotion(command);
+    if (!checked) co_return checked.error();
+  }
+  const bool may_add_mirrors = action == LinkAction::create || action == LinkAction::alter ||
+                               action == LinkAction::reverse || action == LinkAction::revert;
+  Result<LinksReport> result = LinksReport();
+  if (action == LinkAction::promote)
+    result = co_await promoter_.run(command);
+  else if (may_add_mirrors && control_.link()->state == LinkState::active)
+    result = co_await await_protection(command);
+  else
+    result = co_await run_mirror_command(control_, command);
+  if (result) result->links.push_back(report(false));
+  co_return result;
 }
 
-void LinkSupervisor::run(const LinkCommand& command, Reported done) {
-  // Only a command that has removed the link, and with it this object, reports the link itself.
-  auto with_link = [this, is_failover = command.action == LinkAction::failover,
-                    done =
-                        std::make_shared<Reported>(std::move(done))](Result<LinksReport> result) {
-    if (result && is_failover) add_clashes(result->warnings);
-    if (result && result->links.empty()) result->links.push_back(report(false));
-    (*done)(std::move(result));
+Async<Status> LinkSupervisor::check_promotion(const LinkCommand& command) {
+  const auto select = [&] {
+    return select_existing_mirrors(*control_.link(), command.selected_topics, *control_.view());
   };
-  if (command.action == LinkAction::promote) return promoter_.run(command, std::move(with_link));
-  const bool adds_topics =
-      command.action == LinkAction::create || command.action == LinkAction::alter;
-  if (!adds_topics || control_.link()->state != LinkState::active)
-    return run_mirror_command(control_, command, std::move(with_link));
-  topic_task_.run([this, command, with_link](const Status& synced) mutable {
-    if (!synced) return with_link(LinksReport{.waits_for = synced.error().message});
-    run_mirror_command(control_, command, [this, with_link](Result<LinksReport> result) {
-      if (!result) return with_link(std::move(result));
-      await_offsets(*std::move(result), with_link);
-    });
-  });
+  Result<std::vector<std::string>> topics = select();
+  if (topics && unpromoted(*control_.link(), *topics).empty()) {
+    const Async<Status> watch =
+        with_timeout(control_.loop(), kSourceCheckMax, watch_former_source(control_), {});
+    const Status watched = co_await watch;
+    if (!watched) co_return watched;
+    topics = select();
+  }
+  co_return topics ? check_can_promote(*control_.link(), *topics, control_.all_links())
+                   : topics.error();
 }
 
-// The offsets that were copied earlier may be clamped to the ends of incomplete mirrors.
-void LinkSupervisor::await_offsets(LinksReport progress, Reported done) {
-  if (!progress.waits_for.empty() || !control_.link()->options.copies_offsets)
-    return done(std::move(progress));
-  offset_task_.run(
-      [progress = std::move(progress), done = std::move(done)](const Status& copied) mutable {
-        if (!copied)
-          progress.waits_for = "The group offsets are being copied. " + copied.error().message;
-        done(std::move(progress));
-      });
+Async<Result<LinksReport>> LinkSupervisor::await_protection(const LinkCommand& command) {
+  const bool must_catch_up =
+      command.action == LinkAction::create || command.action == LinkAction::alter;
+  Status status = co_await topic_task_.run();
+  if (!status && must_catch_up) co_return LinksReport{.waits_for = status.error().message};
+  Result<LinksReport> result = co_await run_mirror_command(control_, command);
+  if (!result || !result->waits_for.empty()) co_return result;
+  // The offsets that were copied earlier may be clamped to the ends of incomplete mirrors.
+  status = {};
+  if (control_.link()->options.copies_offsets) status = co_await offset_task_.run();
+  if (status && control_.link()->options.copies_acls) status = co_await acl_task_.run();
+  if (!status)
+    result->waits_for = "The group offsets and ACLs are being copied. " + status.error().message;
+  if (must_catch_up && !control_.facts().obstacles.empty())
+    result->waits_for = control_.facts().obstacles.front();
+  if (!result->waits_for.empty()) co_return result;
+  status = co_await config_task_.run();
+  const LinkReport state = report(false);
+  for (const LinkGap& gap : state.gaps) result->warnings.push_back(gap.cause);
+  co_return result;
 }
 
 void LinkSupervisor::refresh(Task done) {
-  if (control_.context().loop().now() - control_.polled_at() < kFreshFor) return done();
-  control_.poll({}, std::move(done));
+  if (control_.loop().now() - control_.facts().polled_at < kFreshFor) return done();
+  spawn(scope_, control_.poll(), [done = std::move(done)](bool) mutable { done(); });
 }
 
 std::vector<SyncReport> LinkSupervisor::syncs() const {
@@ -173,11 +177,8 @@ std::vector<SyncReport> LinkSupervisor::syncs() const {
 }
 
 LinkReport LinkSupervisor::report(bool lists_partitions) const {
-  const LinkPtr link = control_.link();
-  LinkReport made = report_of(*link, &control_.progress(), lists_partitions);
-  made.syncs = syncs();
-  if (link->state == LinkState::active) add_clashes(made.warnings);
-  return made;
+  return report_of(*control_.link(), control_.facts(), syncs(), control_.loop().now(),
+                   lists_partitions);
 }
 
 }  // namespace quokka::links

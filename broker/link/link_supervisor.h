@@ -17,38 +17,36 @@ namespace quokka::links {
 // loop.
 class LinkSupervisor {
  public:
-  using Reported = Function<void(Result<LinksReport>)>;
-
   // The references must outlive this object.
   LinkSupervisor(NodeContext& context, LinkStore& store, LinkPtr link);
 
   bool serves(const Link& link) { return control_.source().serves(link); }
-  // The command must concern an existing link. For create, alter and reverse it only reports the
-  // progress.
-  void run(const LinkCommand& command, Reported done);
-  // Polls the brokers first, unless that has just happened.
+  // For the commands of set_up_link() it only reports the progress. The caller cancels the
+  // coroutine before it destroys this object.
+  Async<Result<LinksReport>> run(const LinkCommand& command);
+  // Polls the brokers first, unless that has just happened. `done` may never run.
   void refresh(Task done);
   LinkReport report(bool lists_partitions) const;
-  std::vector<SyncReport> syncs() const;
 
  private:
+  std::vector<SyncReport> syncs() const;
   void tick();
   void run_syncs();
-  void await_offsets(LinksReport progress, Reported done);
-  void sync_for_the_last_time(const std::vector<std::string>& topics, Function<void(Status)> done);
-  std::vector<std::string> promotion_warnings(const std::vector<std::string>& topics) const;
-  void add_clashes(std::vector<std::string>& warnings) const;
+  Async<Status> check_promotion(const LinkCommand& command);
+  Async<Result<LinksReport>> await_protection(const LinkCommand& command);
+  Async<Status> sync_for_the_last_time(const std::vector<std::string>& topics);
+  std::vector<std::string> warnings_for(const std::vector<std::string>& topics) const;
 
   LinkControl control_;
   TopicSync topics_;
-  ConfigSync configs_;
   OffsetSync offsets_;
-  bool is_next_config_sync_complete_ = false;
-  SyncTask topic_task_, config_task_, offset_task_, acl_task_;
+  ConfigSync configs_;
+  SyncTask topic_task_, config_task_, offset_task_, acl_task_, deletion_task_, watch_task_;
   Promoter promoter_;
   bool is_polling_ = false;
   MonoTime synced_at_;
   LinkOptions synced_options_;  // A change of the options takes effect at once.
+  Scope scope_;
 };
 
 }  // namespace quokka::links

@@ -2,10 +2,9 @@
 
 #include <utility>
 
-#include "broker/link/connection_check.h"
-#include "broker/link/offset_clamp.h"
 #include "broker/link/offset_writer.h"
-#include "broker/link/tail_survey.h"
+#include "broker/link/source_queries.h"
+#include "broker/link/tail_readers.h"
 #include "broker/peers/producer_ids.h"
 #include "broker/replica/replica_table.h"
 #include "protocol/base/crc32c.h"
@@ -55,12 +54,18 @@ void LocalMirrors::prepare(StepDone done) {
   const std::vector<Uuid> marks = context_.services().get<LogDirectories>().promoted_mirrors();
   marked_.insert(marks.begin(), marks.end());
   has_marks_ = true;
-  store_.refresh([this, done = std::move(done)](Status status) mutable {
-    awaiting_marks_.push_back([status = std::move(status), done = std::move(done)]() mutable {
-      done(std::move(status));
-    });
-    apply();
-  });
+  spawn(scope_, read_links(), std::move(done));
+}
+
+Async<Status> LocalMirrors::read_links() {
+  Awaited<Status> read(context_.loop());
+  store_.refresh(read.callback());
+  const Status status = co_await read;
+  if (!awaits_marks_) co_return status;
+  Awaited<> marked(context_.loop());
+  awaiting_marks_.emplace_back(marked.callback());
+  co_await marked;
+  co_return status;
 }
 
 void LocalMirrors::apply() {
@@ -104,25 +109,36 @@ void LocalMirrors::end_wait_for_marks() {
 }
 
 void LocalMirrors::put_into_effect(const LinkTable& stored) {
-  if (stored.empty() && effective_.empty()) return;
-  // LinkSetup has moved the next ids away from those of the source.
-  if (std::ranges::any_of(stored,
-                          [this](const auto& each) { return !effective_.contains(each.first); }))
-    context_.services().get<ProducerIds>().discard_blocks();
-  effective_.clear();
-  MirroredTopics::Links read_only;
+  // A new link has moved the next ids away from those of its source.
+  const auto is_new = [this](const auto& each) {
+    const auto known = effective_.find(each.first);
+    return each.second->source_cluster_id !=
+           (known == effective_.end() ? "" : known->second->source_cluster_id);
+  };
+  if (std::ranges::any_of(stored, is_new)) context_.services().get<ProducerIds>().discard_blocks();
+  const bool had_links = !std::exchange(effective_, {}).empty();
+  MirroredTopics::Links read_only, fenced;
+  std::set<TopicId> known;
   std::vector<LinkTable> by_host(hosts_.size());
   for (const auto& [name, link] : stored) {
     const LinkPtr effective = with_marks(link, marked_);
     effective_[name] = by_host[host_of(name)][name] = effective;
-    for (const auto& [topic, mirror] : effective->mirrors)
+    for (const auto& [topic, mirror] : effective->mirrors) {
+      known.insert(mirror.topic_id);
       if (!marked_.contains(mirror.id)) read_only[mirror.topic_id] = name;
+    }
+    for (const auto& [topic, id] : link->fenced) fenced[id] = name;
   }
-  context_.services().get<ReplicaTable>().mirrors().set(std::move(read_only));
+  context_.services().get<LogDirectories>().store_mirrors(read_only, known);
+  if (stored.empty() && !had_links) return;
+  context_.services().get<ReplicaTable>().mirrors().set(std::move(read_only), std::move(fenced));
+  const int64_t bytes_max =
+      context_.ports().request_memory_bytes / 2 / std::max<int64_t>(1, std::ssize(stored));
   metrics_.keep_only(effective_);
   for (size_t i = 0; i < hosts_.size(); ++i)
-    hosts_[i]->loop().post(
-        [&host = *hosts_[i], links = std::move(by_host[i])] { host.set_links(links); });
+    hosts_[i]->loop().post([&host = *hosts_[i], links = std::move(by_host[i]), bytes_max] {
+      host.set_links(links, bytes_max);
+    });
 }
 
 void LocalMirrors::ask_host(const LinkOrders& orders, MirrorHost::Reported done) {
@@ -141,54 +157,51 @@ void LocalMirrors::update_metrics() {
   }
 }
 
-void LocalMirrors::obey(LinkOrders orders, Function<void(OrderResults)> done) {
-  const auto known = effective_.find(orders.link);
-  if (orders.revision <= (known == effective_.end() ? 0 : known->second->revision))
-    return perform(orders, std::move(done));
-  store_.refresh([this, orders = std::move(orders), done = std::move(done)](const Status&) mutable {
-    Task go_on = [this, orders = std::move(orders), done = std::move(done)]() mutable {
-      perform(orders, std::move(done));
-    };
-    if (!awaits_marks_) return go_on();
-    awaiting_marks_.push_back(std::move(go_on));
-  });
+void LocalMirrors::obey(LinkOrders orders, Function<void(Result<OrderResults>)> done) {
+  if (scope_.is_closed()) return done(Error{ErrorCode::BROKER_NOT_AVAILABLE, "it is stopping"});
+  spawn(scope_, perform(std::move(orders)), std::move(done));
 }
 
-void LocalMirrors::perform(const LinkOrders& orders, Function<void(OrderResults)> done) {
-  const auto results = std::make_shared<OrderResults>();
-  const auto gathering = Gathering::begin(
-      context_.loop(), [results, done = std::move(done)]() mutable { done(std::move(*results)); });
-  const auto known = effective_.find(orders.link);
-  const LinkPtr link = known == effective_.end() ? nullptr : known->second;
-  results->revision = link ? link->revision : 0;
-  if (const LinkPtr stored = store_.find(orders.link))
-    results->promoted = forgotten_promotions(*stored, marked_);
-  for (const auto& [cut, at] : own_cuts_)
-    if (link && link->mirrors.contains(cut.topic)) results->cuts.push_back(cut);
-  clamp_offsets(orders.cuts);
-  if (orders.wants_progress)
-    ask_host(orders, gathering->expect<std::vector<MirrorProgress>>(
-                         [results](auto mirrors) { results->mirrors = std::move(mirrors); }));
-  for (int32_t index = 0; index < std::ssize(orders.groups); ++index) {
-    auto note = gathering->expect<GroupOutcome>([results, index](GroupOutcome outcome) {
-      if (outcome == GroupOutcome::kept) results->kept_groups.push_back(index);
-      if (outcome == GroupOutcome::failed) results->failed_groups.push_back(index);
-    });
-    if (results->revision < orders.revision || !link)
-      note(GroupOutcome::failed);
-    else
-      write_copied_offsets(context_, link, orders.groups[static_cast<size_t>(index)],
-                           std::move(note));
+Async<OrderResults> LocalMirrors::perform(LinkOrders orders) {
+  const auto find_link = [&] {
+    return effective_.contains(orders.link) ? effective_.at(orders.link) : nullptr;
+  };
+  LinkPtr link = find_link();
+  if (orders.revision > (link ? link->revision : 0)) {
+    [[maybe_unused]] const Status read = co_await read_links();
+    link = find_link();
   }
-  if (!orders.forks.empty())
-    survey_tails(context_, orders.forks, gathering->expect<TailSurvey>([results](TailSurvey found) {
-      results->survey = std::move(found);
-    }));
-  if (orders.candidate)
-    check_candidate(*orders.candidate, gathering->expect<Status>([results](const Status& status) {
-      if (!status) results->connection_error = status.error().message;
-    }));
-  gathering->all_are_asked();
+  OrderResults results{.revision = link ? link->revision : 0, .is_current = true};
+  if (const LinkPtr stored = store_.find(orders.link))
+    results.promoted = forgotten_promotions(*stored, marked_);
+  for (const auto& [cut, at] : own_cuts_)
+    if (link && link->mirrors.contains(cut.topic)) results.cuts.push_back(cut);
+  clamp_offsets(orders.cuts);
+  if (orders.forgets_lost_mirrors)
+    context_.services().get<LogDirectories>().forget_lost_mirrors(orders.link);
+  std::vector<Async<GroupOutcome>> writes;
+  if (link && link->revision >= orders.revision)
+    for (const CopiedGroup& group : orders.groups)
+      writes.push_back(write_copied_offsets(context_, link, group));
+  for (int32_t index = 0; index < std::ssize(orders.groups); ++index) {
+    GroupOutcome outcome = GroupOutcome::failed;
+    if (!writes.empty()) outcome = co_await writes[static_cast<size_t>(index)];
+    if (outcome == GroupOutcome::written) continue;
+    (outcome == GroupOutcome::failed ? results.failed_groups : results.kept_groups)
+        .push_back(index);
+    if (outcome == GroupOutcome::overtaken) results.overtaken_groups.push_back(index);
+  }
+  if (orders.wants_progress) {
+    Awaited<std::vector<MirrorProgress>> reported(context_.loop());
+    ask_host(orders, reported.callback());
+    results.mirrors = co_await reported;
+  }
+  if (!orders.forks.empty()) results.survey = co_await survey_tails(context_, orders.forks);
+  if (orders.candidate) {
+    const Status usable = co_await check_candidate(*orders.candidate);
+    if (!usable) results.connection_error = usable.error().message;
+  }
+  co_return results;
 }
 
 void LocalMirrors::clamp_offsets(std::vector<MirrorCut> cuts) {
@@ -199,26 +212,24 @@ void LocalMirrors::clamp_offsets(std::vector<MirrorCut> cuts) {
   std::erase_if(cuts,
                 [&](const MirrorCut& cut) { return !clamped_cuts_.emplace(cut, now).second; });
   if (cuts.empty()) return;
-  clamp_group_offsets(context_.services().get<GroupCoordinator>(), context_.loop(), cuts,
-                      scope_.bind([this, cuts](bool is_complete) {
-                        if (is_complete) return;
-                        for (const MirrorCut& cut : cuts) clamped_cuts_.erase(cut);
-                      }));
+  spawn(scope_, clamp_group_offsets(context_, cuts), [this, cuts](bool is_complete) {
+    if (is_complete) return;
+    for (const MirrorCut& cut : cuts) clamped_cuts_.erase(cut);
+  });
 }
 
-void LocalMirrors::check_candidate(const Link& candidate, Function<void(Status)> done) {
-  if (candidates_.size() >= kLinksMax)
-    return done(invalid_request("Too many links are being checked at once."));
-  const auto source = candidates_.emplace(candidates_.end(), context_, context_.loop(), candidate);
-  check_connections(*source, [this, source, done = std::move(done)](Status status) mutable {
-    scope_.post([this, source] { candidates_.erase(source); });
-    done(std::move(status));
-  });
+Async<Status> LocalMirrors::check_candidate(const Link& candidate) {
+  if (candidates_ >= kLinksMax)
+    co_return invalid_request("Too many links are being checked at once.");
+  ++candidates_;
+  SourceClient source(context_, context_.loop(), candidate);
+  const Status status = co_await check_connections(source);
+  --candidates_;
+  co_return status;
 }
 
 void LocalMirrors::stop(Task done) {
   scope_.close();
-  candidates_.clear();
   const auto gathering = Gathering::begin(context_.loop(), std::move(done));
   for (const std::unique_ptr<MirrorHost>& each : hosts_)
     each->loop().post([&host = *each, stopped = gathering->expect()]() mutable {

@@ -2,7 +2,6 @@
 // and obeys the controller's orders.
 #pragma once
 
-#include <list>
 #include <memory>
 #include <set>
 #include <vector>
@@ -24,16 +23,17 @@ class LocalMirrors {
   // Puts the store's links into effect.
   void apply();
   void update_metrics();
-  void obey(LinkOrders orders, Function<void(OrderResults)> done);
+  void obey(LinkOrders orders, Function<void(Result<OrderResults>)> done);
   void stop(Task done);
 
  private:
   void write_marks(const std::vector<Uuid>& ids);
   void end_wait_for_marks();
   void put_into_effect(const LinkTable& stored);
-  void perform(const LinkOrders& orders, Function<void(OrderResults)> done);
+  Async<Status> read_links();
+  Async<OrderResults> perform(LinkOrders orders);
   void clamp_offsets(std::vector<MirrorCut> cuts);
-  void check_candidate(const Link& candidate, Function<void(Status)> done);
+  Async<Status> check_candidate(const Link& candidate);
   // `done` runs on any thread.
   void ask_host(const LinkOrders& orders, MirrorHost::Reported done);
   size_t host_of(const std::string& link) const;
@@ -47,8 +47,8 @@ class LocalMirrors {
   bool is_writing_marks_ = false;
   bool awaits_marks_ = false;  // New links and orders wait for the write, but not for long.
   std::vector<Task> awaiting_marks_;
-  LinkTable effective_;  // the stored links, with all marked mirrors promoted
-  std::list<SourceClient> candidates_;
+  LinkTable effective_;    // the stored links, with all marked mirrors promoted
+  size_t candidates_ = 0;  // that are being checked
   // The recent cuts of this broker's leaders, and those that its groups have been clamped to.
   std::map<MirrorCut, MonoTime> own_cuts_, clamped_cuts_;
   Scope scope_;

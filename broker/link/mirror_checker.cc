@@ -3,25 +3,36 @@
 #include <algorithm>
 #include <map>
 #include <utility>
+#include "protocol/base/log.h"
+#include "protocol/records/record_batch.h"
 
 namespace quokka::links {
 namespace {
 
 constexpr int64_t kProbeBytesMax = 16 << 20;
 
-// The source's batch usually has the size of the local one. It is only returned whole.
-int64_t probe_bytes(const std::optional<BatchPrint>& local, int32_t misses) {
-  const int64_t expected = std::max<int64_t>(1024, local ? local->bytes : 0);
-  return std::min(kProbeBytesMax, expected << std::min(2 * misses, 16));
+// A response without records may only mean that a read from remote storage was slow.
+constexpr int32_t kProbeMissesMin = 3;
+
+int32_t probe_bytes(const ComparedRange& range, int32_t misses) {
+  const int64_t expected = std::min<int64_t>(range.limit - range.from, 64) * (16 << 10);
+  return static_cast<int32_t>(std::min(kProbeBytesMax, expected << std::min(2 * misses, 16)));
 }
 
-Result<std::optional<BatchPrint>> first_batch_in(Bytes records) {
-  const std::optional<BatchView> first = BatchCursor(records).next();
-  if (!first) return std::optional<BatchPrint>();
-  std::vector<uint8_t> copy(first->bytes().begin(), first->bytes().end());
-  const Result<SourceBatches> batches = prepare_batches(copy, Offset(0), LeaderEpoch());
-  if (!batches) return batches.error();
-  return batches->first;
+MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const MirrorFacts& facts,
+                                    MonoTime now) {
+  const LogConfig& config = *facts.config;
+  // Without a topic id, the source's topic may be a new one.
+  const bool is_purged = partition.follows_deletions && !partition.source_topic_id.is_zero() &&
+                         !config.cleanup_compact && config.retention_ms < 0 &&
+                         config.retention_bytes < 0;
+  return {facts.local_start,
+          facts.log_end,
+          config.cleanup_compact,
+          facts.has_open_transactions,
+          partition.is_outdated(config, now),
+          facts.compacted_end,
+          is_purged};
 }
 
 }  // namespace
@@ -32,7 +43,7 @@ void MirrorChecker::add(const MirroredPartitionPtr& partition) {
   if (queued_.empty()) scope_.post([this] { begin_steps(); });
   queued_.push_back({partition, partition->round,
                      partition->route.value_or(MirroredPartition::Route()),
-                     partition->cursor.offset()});
+                     partition->cursor.range()});
 }
 
 void MirrorChecker::begin_steps() {
@@ -54,8 +65,12 @@ void MirrorChecker::begin_steps() {
     else
       finish(item, {});
   }
-  for (auto& [broker, items] : unbounded) ask_bounds(std::move(items));
-  for (auto& [broker, items] : uncompared) read_local(std::move(items));
+  for (auto& [broker, items] : unbounded) spawn(scope_, ask_bounds(std::move(items)));
+  for (auto& [broker, items] : uncompared) {
+    const auto [waiting, is_idle] = uncompared_.try_emplace(broker);
+    waiting->second.insert(waiting->second.end(), items.begin(), items.end());
+    if (is_idle) spawn(scope_, compare_all(broker));
+  }
 }
 
 void MirrorChecker::finish(const Item& item, const Status& status,
@@ -69,128 +84,144 @@ void MirrorChecker::finish(const Item& item, const Status& status,
   place_(item.partition);
 }
 
-void MirrorChecker::ask_bounds(Items items) {
+Async<bool> MirrorChecker::ask_bounds(Items items) {
   LeaderEpochsByPartition asked;
   for (const Item& item : items) asked[item.partition->source] = item.route.leader.epoch;
   const HostPort broker = items.front().route.address;
-  // Responses arrive in order, so the start is known by the time of the end, and not above it.
-  const auto starts = std::make_shared<ListedOffsets>();
-  source_.list_offsets(broker, asked, OffsetKind::log_start,
-                       [starts](ListedOffsets listed) { *starts = std::move(listed); });
-  auto on_ends = [this, starts, items = std::move(items)](const ListedOffsets& ends) {
-    const MonoTime now = scope_.loop().now();
-    for (const Item& item : items) {
-      MirroredPartition& partition = *item.partition;
-      const Result<Offset>& end = ends.at(partition.source);
-      const auto found = starts->find(partition.source);
-      const Result<Offset>& start = found == starts->end() ? end : found->second;
-      const Status status = !end ? end.error() : !start ? start.error() : Status();
-      finish(item, status, [&] {
-        const MirrorFacts facts = facts_of(*partition.log.replica());
-        const bool is_outdated = partition.is_outdated(*facts.config, now);
-        partition.log_end = facts.log_end;
-        if (facts.log_end == Offset(0)) partition.first_offset = *start;
-        partition.on_source_offsets(*start, *end, now);
-        partition.cursor.on_bounds({facts.local_start, facts.log_end, facts.config->cleanup_compact,
-                                    facts.has_open_transactions, is_outdated},
-                                   *start, *end);
-      });
-    }
-  };
-  source_.list_offsets(broker, asked, OffsetKind::high_watermark, scope_.bind(std::move(on_ends)));
-}
-
-void MirrorChecker::read_local(Items items) {
-  using Prints = std::vector<Result<std::optional<BatchPrint>>>;
-  std::vector<std::pair<MirrorLog, Offset>> reads;
-  for (const Item& item : items) reads.emplace_back(item.partition->log, item.offset);
-  auto read = [reads = std::move(reads)] {
-    Prints prints;
-    for (const auto& [log, offset] : reads) prints.push_back(log.print_at(offset));
-    return prints;
-  };
-  scope_.on_pool(pool_, std::move(read), [this, items = std::move(items)](Prints prints) mutable {
-    Items readable;
-    for (size_t i = 0; i < items.size(); ++i) {
-      if (!prints[i]) {
-        finish(items[i], Error{ErrorCode::KAFKA_STORAGE_ERROR, prints[i].error().message});
-        continue;
-      }
-      items[i].local = *prints[i];
-      readable.push_back(std::move(items[i]));
-    }
-    compare(std::move(readable));
-  });
-}
-
-void MirrorChecker::compare(Items items) {
-  if (items.empty()) return;
-  Items probed;
-  std::vector<FetchRequest::FetchTopic::FetchPartition> entries;
-  for (int64_t bytes = 0; !items.empty() && bytes < kProbeBytesMax; items.pop_back()) {
-    const Item& item = probed.emplace_back(std::move(items.back()));
-    auto& entry = entries.emplace_back();
-    entry.partition = item.partition->source.partition;
-    entry.current_leader_epoch = item.route.leader.epoch;
-    entry.fetch_offset = item.offset;
-    entry.partition_max_bytes =
-        static_cast<int32_t>(probe_bytes(item.local, item.partition->probe_misses));
-    bytes += entry.partition_max_bytes;
-  }
-  std::vector<FetchRequest::FetchTopic> topics;
-  for (size_t i = 0; i < probed.size(); ++i)
-    topics.push_back({probed[i].partition->source.topic, {}, {&entries[i], 1}});
-  FetchRequest request;
-  request.max_bytes = 2 * kProbeBytesMax;
-  request.topics = topics;
-  const HostPort broker = probed.front().route.address;
-  source_.send<FetchResponse>(
-      broker, request, kFetchVersion,
-      scope_.bind([this, probed, items](const Result<Answer<FetchResponse>>& response) mutable {
-        if (response) {
-          on_probed(probed, response->message);
-          return compare(std::move(items));
-        }
-        for (const Item& item : probed) finish(item, response.error());
-        for (const Item& item : items) finish(item, response.error());
-      }));
-}
-
-void MirrorChecker::on_probed(const Items& probed, const FetchResponse& response) {
-  std::map<TopicPartition, const FetchResponse::FetchableTopicResponse::PartitionData*> fetched;
-  for (const auto& topic : response.responses)
-    for (const auto& each : topic.partitions)
-      fetched[{std::string(topic.topic), each.partition_index}] = &each;
-  for (const Item& item : probed) {
+  const ListedOffsets starts = co_await source_.list_offsets(broker, asked, OffsetKind::log_start);
+  const MonoTime asked_at = scope_.loop().now();
+  ListedOffsets ends = starts;
+  if (std::ranges::any_of(starts, [](const auto& each) { return each.second.ok(); }))
+    ends = co_await source_.list_offsets(broker, asked, OffsetKind::high_watermark);
+  for (const Item& item : items) {
     MirroredPartition& partition = *item.partition;
-    const auto found = fetched.find(partition.source);
-    // A consumer's quota yields a response without partitions.
-    ErrorCode code = ErrorCode::THROTTLING_QUOTA_EXCEEDED;
-    if (found != fetched.end()) code = found->second->error_code;
-    if (code == ErrorCode::NONE && found->second->high_watermark <= item.offset)
-      code = ErrorCode::OFFSET_NOT_AVAILABLE;
-    const Result<std::optional<BatchPrint>> theirs =
-        code == ErrorCode::NONE ? first_batch_in(found->second->records.bytes.value_or(Bytes()))
-                                : source_error(code, "partition " + partition.source.str());
-    finish(item, theirs ? Status() : theirs.error(), [&] {
-      // Only the first partition of a request gets a batch of any size, or from remote storage.
-      const bool is_final = theirs->has_value() || &item == &probed.front();
-      partition.probe_misses = is_final ? 0 : partition.probe_misses + 1;
-      if (is_final) partition.cursor.on_compared(item.local, *theirs);
+    const Result<Offset>&start = starts.at(partition.source), &end = ends.at(partition.source);
+    const Status status = !end ? end.error() : !start ? start.error() : Status();
+    finish(item, status, [&] {
+      const MirrorFacts facts = facts_of(*partition.log.replica());
+      const MirrorCursor::LocalLog log = local_log_of(partition, facts, scope_.loop().now());
+      partition.log_end = facts.log_end;
+      if (facts.log_end == Offset(0))
+        partition.first_offset = *start;
+      else if (log.is_purged && *start > log.end)
+        log_info_every(
+            Duration::seconds(10),
+            "The mirror {} lacks offsets {} to {}, which DeleteRecords has removed from its source",
+            partition.log.replica()->name(), log.end, *start + -1);
+      partition.on_source_offsets(*start, *end, asked_at);
+      partition.cursor.on_bounds(log, *start, *end);
     });
   }
+  co_return true;
+}
+
+Async<bool> MirrorChecker::compare_all(std::string broker) {
+  Items& waiting = uncompared_.at(broker);
+  while (!waiting.empty()) {
+    // An adoption reads whole topics, so it obeys the link's throttle.
+    const Duration wait = std::min(budget_.free_at() - scope_.loop().now(), Duration::seconds(1));
+    if (wait > Duration()) co_await pause_for(scope_.loop(), wait);
+    auto end = waiting.begin();
+    for (int64_t room = budget_.response_bytes(kProbeBytesMax); end != waiting.end() && room > 0;
+         ++end)
+      room -= probe_bytes(end->range, end->partition->probe_misses);
+    const Items items(waiting.begin(), end);
+    waiting.erase(waiting.begin(), end);
+    co_await compare(items);
+  }
+  uncompared_.erase(broker);
+  co_return true;
+}
+
+Async<bool> MirrorChecker::compare(Items items) {
+  std::vector<FetchRequest::FetchTopic::FetchPartition> entries(items.size());
+  std::vector<FetchRequest::FetchTopic> topics;
+  for (const Item& item : items) {
+    auto& entry = entries[topics.size()];
+    entry.partition = item.partition->source.partition;
+    entry.current_leader_epoch = item.route.leader.epoch;
+    entry.fetch_offset = item.range.from;
+    entry.partition_max_bytes = probe_bytes(item.range, item.partition->probe_misses);
+    topics.push_back({item.partition->source.topic, {}, {&entry, 1}});
+  }
+  FetchRequest request;
+  request.max_wait_ms = 500;
+  request.min_bytes = 1;
+  request.max_bytes = budget_.response_bytes(kProbeBytesMax);
+  request.topics = topics;
+  const HostPort broker = items.front().route.address;
+  Result<int16_t> version = co_await source_.prepare(broker, ApiKey::FETCH);
+  if (version) version = std::min<int16_t>(*version, kFetchWithIdsVersion - 1);
+  const auto response = co_await source_.send<FetchResponse>(broker, request, version);
+  if (response ? response->message.responses.empty()
+               : response.code() == ErrorCode::REQUEST_TIMED_OUT)
+    budget_.on_slow_source();
+  else if (response)
+    budget_.on_quick_response();
+  if (!response) {
+    for (const Item& item : items) finish(item, response.error());
+    for (const Item& item : std::exchange(uncompared_.at(broker.str()), {}))
+      finish(item, response.error());
+    co_return true;
+  }
+  std::map<TopicPartition, const FetchResponse::FetchableTopicResponse::PartitionData*> fetched;
+  for (const auto& topic : response->message.responses)
+    for (const auto& each : topic.partitions)
+      fetched[{std::string(topic.topic), each.partition_index}] = &each;
+  for (const Item& item : items) {
+    const TopicPartition& source = item.partition->source;
+    const auto* found = fetched[source];
+    // A consumer's quota yields a response without partitions.
+    ErrorCode code = found == nullptr ? ErrorCode::THROTTLING_QUOTA_EXCEEDED : found->error_code;
+    if (code == ErrorCode::NONE && found->high_watermark < item.range.limit)
+      code = ErrorCode::OFFSET_NOT_AVAILABLE;
+    if (code != ErrorCode::NONE) {
+      finish(item, source_error(code, "partition " + source.str()));
+      continue;
+    }
+    const Bytes records = found->records.bytes.value_or(Bytes());
+    co_await compare_fetched(item, &item == &items.front(), records);
+  }
+  co_return true;
+}
+
+// Only the first partition of a request gets a batch of any size, or from remote storage.
+Async<bool> MirrorChecker::compare_fetched(const Item& item, bool is_first, Bytes fetched) {
+  MirroredPartition& partition = *item.partition;
+  if (!BatchCursor(fetched).next() && (++partition.probe_misses < kProbeMissesMin || !is_first)) {
+    finish(item, {});
+    co_return true;
+  }
+  partition.probe_misses = 0;
+  if (item.range.limit - item.range.from > 1)
+    budget_.on_fetched(std::ssize(fetched), scope_.loop().now());
+  auto work = [log = partition.log, range = item.range,
+               theirs = std::vector(fetched.begin(), fetched.end())] {
+    const auto ours =
+        log.read(range.from, std::max(probe_bytes(range, 0), static_cast<int32_t>(theirs.size())));
+    return ours ? compare_records(*ours, theirs, range)
+                : Error{ErrorCode::KAFKA_STORAGE_ERROR, ours.error().message};
+  };
+  Awaited<Result<Comparison>> compared(scope_.loop());
+  scope_.on_pool(pool_, std::move(work), compared.callback());
+  const Result<Comparison> comparison = co_await compared;
+  finish(item, comparison ? Status() : comparison.error(), [&] {
+    partition.cursor.on_compared(*comparison);
+    if (!comparison->is_different && comparison->next < item.range.limit) partition.on_progress();
+  });
+  co_return true;
 }
 
 void MirrorChecker::fill(const Item& item) {
   item.partition->on_disk(
       scope_,
-      [log = item.partition->log, end = item.offset, now = scope_.loop().wall_now()] {
+      [log = item.partition->log, end = item.range.from, now = scope_.loop().wall_now()] {
         return log.append(end, {}, now);
       },
       [this, item](const Status& status) {
         finish(item, status, [&] {
-          item.partition->log_end = item.offset;
-          item.partition->cursor.on_appended(item.offset, LeaderEpoch());
+          item.partition->log_end = item.range.from;
+          item.partition->cursor.on_appended(item.range.from, LeaderEpoch());
         });
       });
 }

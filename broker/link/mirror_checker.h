@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "broker/link/fetch_budget.h"
 #include "broker/link/mirrored_partition.h"
 #include "broker/link/source_client.h"
 #include "broker/link/tail_remover.h"
@@ -16,8 +17,14 @@ namespace quokka::links {
 class MirrorChecker {
  public:
   // All references must outlive this object.
-  MirrorChecker(SourceClient& source, Pool& pool, TailRemover& tails, const PlacePartition& place)
-      : source_(source), pool_(pool), tails_(tails), place_(place), scope_(source.loop()) {}
+  MirrorChecker(SourceClient& source, FetchBudget& budget, Pool& pool, TailRemover& tails,
+                const PlacePartition& place)
+      : source_(source),
+        budget_(budget),
+        pool_(pool),
+        tails_(tails),
+        place_(place),
+        scope_(source.loop()) {}
 
   // The partition must have a route. It is busy until it is handed back to `place`.
   void add(const MirroredPartitionPtr& partition);
@@ -27,25 +34,25 @@ class MirrorChecker {
     MirroredPartitionPtr partition;
     uint64_t round = 0;
     MirroredPartition::Route route;
-    Offset offset;
-    std::optional<BatchPrint> local{};
+    ComparedRange range;
   };
   using Items = std::vector<Item>;
 
   void begin_steps();
-  void ask_bounds(Items items);
-  void read_local(Items items);
-  // Compares the last few of the items, and then the others.
-  void compare(Items items);
-  void on_probed(const Items& probed, const FetchResponse& response);
+  Async<bool> ask_bounds(Items items);
+  Async<bool> compare_all(std::string broker);
+  Async<bool> compare(Items items);
+  Async<bool> compare_fetched(const Item& item, bool is_first, Bytes fetched);
   void fill(const Item& item);
   // Applies the outcome of a step, unless the partition has been restarted since it began.
   void finish(const Item& item, const Status& status, const std::function<void()>& apply = {});
 
   SourceClient& source_;
+  FetchBudget& budget_;
   Pool& pool_;
   TailRemover& tails_;
   const PlacePartition& place_;
+  std::map<std::string, Items> uncompared_;  // by the source broker that has a comparison in flight
   Items queued_;
   Scope scope_;
 };

@@ -7,8 +7,7 @@
 
 namespace quokka::links {
 
-// Runs on the coordination loop. The report has no links, unless the link was removed.
-void run_mirror_command(LinkControl& control, const LinkCommand& command,
-                        Function<void(Result<LinksReport>)> done);
+// Runs on the coordination loop. The report has no links.
+Async<Result<LinksReport>> run_mirror_command(LinkControl& control, const LinkCommand& command);
 
 }  // namespace quokka::links

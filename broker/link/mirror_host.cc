@@ -23,7 +23,7 @@ class RoleWaiter final : public FetchWaiter {
 
 }  // namespace
 
-void MirrorHost::set_links(const LinkTable& links) {
+void MirrorHost::set_links(const LinkTable& links, int64_t bytes_max) {
   if (scope_.is_closed()) return;
   std::erase_if(fetchers_, [&](const auto& each) {
     const auto link = links.find(each.first);
@@ -33,7 +33,7 @@ void MirrorHost::set_links(const LinkTable& links) {
   for (const auto& [name, link] : links) {
     std::unique_ptr<LinkFetcher>& fetcher = fetchers_[name];
     if (!fetcher) fetcher = std::make_unique<LinkFetcher>(context_, loop(), tails_, link);
-    fetcher->set_link(link);
+    fetcher->set_link(link, bytes_max);
   }
 }
 

@@ -20,7 +20,8 @@ class MirrorHost {
 
   Loop& loop() const { return scope_.loop(); }
 
-  void set_links(const LinkTable& links);
+  // The responses of each link share `bytes_max`.
+  void set_links(const LinkTable& links, int64_t bytes_max);
   // `done` runs when the seals are committed, or after a second.
   void obey(const LinkOrders& orders, Reported done);
   // Calls `done` on any thread.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 
 namespace quokka::links {
@@ -13,10 +14,14 @@ constexpr Duration kTransientFor = Duration::seconds(2);
 // With a tiny delete.retention.ms, no reader could keep up.
 constexpr Duration kOutdatedAfterMin = Duration::seconds(60);
 
-std::optional<Offset> fork_of(const Mirror& mirror, PartitionIndex partition) {
+MirrorCursor::History history_of(const Mirror& mirror, PartitionIndex partition) {
   const auto index = static_cast<size_t>(partition.value);
-  if (mirror.state != MirrorState::reversing) return {};
-  return Offset(index < mirror.fork_offsets.size() ? mirror.fork_offsets[index] : -1);
+  MirrorCursor::History history{.is_adopted = mirror.is_adopted};
+  if (mirror.state == MirrorState::reversing)
+    history.fork = Offset(index < mirror.fork_offsets.size() ? mirror.fork_offsets[index] : -1);
+  if (index < mirror.source_epochs.size() && guard_on("L17 epoch"))
+    history.source_epoch = LeaderEpoch(mirror.source_epochs[index]);
+  return history;
 }
 
 bool detaches(const Error& error) {
@@ -43,10 +48,11 @@ MirroredPartition::MirroredPartition(MirrorLog of, const Mirror& mirror, const M
       attempt(mirror.attempt),
       source{mirror.source_topic, log.replica()->name().partition},
       source_topic_id(mirror.source_topic_id),
-      cursor(fork_of(mirror, source.partition)),
+      cursor(history_of(mirror, source.partition)),
       lag(loop.now(), estimated_lag(facts, mirror, loop.wall_now())),
       log_end(facts.log_end),
-      followed_start(facts.log_start) {}
+      followed_start(facts.log_start),
+      high_watermark_(facts.high_watermark) {}
 
 void MirroredPartition::restart() {
   ++round;
@@ -80,12 +86,23 @@ void MirroredPartition::on_source_offsets(Offset start, Offset end, MonoTime now
 
 void MirroredPartition::on_appended(const MirrorFacts& facts, int64_t bytes) {
   log_end = facts.log_end;
+  high_watermark_ = facts.high_watermark;
   lag.on_position(position());
   if (facts.high_watermark >= awaited_end_) {
     awaited_end_ = log_end;
     unreplicated_bytes_ = 0;
   }
   unreplicated_bytes_ += bytes;
+}
+
+void MirroredPartition::follow_high_watermark() {
+  if (high_watermark_ >= log_end) return;
+  high_watermark_ = facts_of(*log.replica()).high_watermark;
+  lag.on_position(position());
+}
+
+bool MirroredPartition::is_sealed(const MirrorFacts& facts) const {
+  return seal && !seal->needs_era && facts.is_replicated;
 }
 
 bool MirroredPartition::awaits_followers() {
@@ -98,10 +115,18 @@ bool MirroredPartition::is_outdated(const LogConfig& config, MonoTime now) const
   return config.cleanup_compact && log_end > Offset(0) && lag.behind(now) > limit;
 }
 
-PartitionProgress MirroredPartition::progress(MonoTime now) const {
+PartitionProgress MirroredPartition::progress(MonoTime now) {
   using Step = MirrorCursor::Step;
   PartitionProgress told{source.partition.value, log.epoch().value};
-  told.high_watermark = facts_of(*log.replica()).high_watermark.value;
+  follow_high_watermark();
+  const MirrorFacts facts = facts_of(*log.replica());
+  told.high_watermark = facts.high_watermark.value;
+  told.source_epoch = cursor.source_epoch().value;
+  told.has_checked_followers = facts.has_checked_followers;
+  told.is_under_min_isr = facts.is_under_min_isr;
+  told.has_transactions = facts.has_transactions;
+  if (cursor.is_proven()) proven_at_ = lag.complete_at();
+  if (proven_at_) told.proof_age_ms = (now - *proven_at_).to_millis();
   lag.describe(now, told);
   const auto in = [&told](PartitionPhase phase, std::string why = "") {
     told.phase = phase;
@@ -111,8 +136,7 @@ PartitionProgress MirroredPartition::progress(MonoTime now) const {
   if (seal) {
     told.sealed_at = seal->at.value;
     told.aborted = seal->aborted;
-    return in(told.high_watermark >= seal->end.value ? PartitionPhase::sealed
-                                                     : PartitionPhase::sealing);
+    return in(is_sealed(facts) ? PartitionPhase::sealed : PartitionPhase::sealing);
   }
   if (cursor.step() == Step::stopped) return in(PartitionPhase::stopped, cursor.reason());
   if (!stored_stop.empty()) return in(PartitionPhase::stopped, stored_stop);
@@ -121,7 +145,7 @@ PartitionProgress MirroredPartition::progress(MonoTime now) const {
   if (is_lasting)
     return in(detaches(*problem_) ? PartitionPhase::detached : PartitionPhase::stalled,
               problem_->message);
-  if (cursor.step() != Step::copy) return in(PartitionPhase::checking);
+  if (!cursor.is_proven()) return in(PartitionPhase::checking);
   if (unreplicated_bytes_ > kUnreplicatedBytesMax && told.silent_ms > 0)
     return in(PartitionPhase::stalled, "Its replicas in this cluster do not commit its records.");
   return in(PartitionPhase::copying);

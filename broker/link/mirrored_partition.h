@@ -39,8 +39,11 @@ struct MirroredPartition {
   // True while the followers lack so much that copying on would push them out of the ISR.
   bool awaits_followers();
   bool is_outdated(const LogConfig& config, MonoTime now) const;
-  Offset position() const { return std::max(log_end, source_start); }
-  PartitionProgress progress(MonoTime now) const;
+  Offset position() const { return std::max(high_watermark_, source_start); }
+  PartitionProgress progress(MonoTime now);
+  // Reads the high watermark again while it is below the log end offset.
+  void follow_high_watermark();
+  bool is_sealed(const MirrorFacts& facts) const;
 
   // Runs `work` as disk work, after all earlier work of this replica, and then `then` on the loop.
   template <class Work, class Then>
@@ -76,9 +79,12 @@ struct MirroredPartition {
   int32_t probe_misses = 0;
   std::string stored_stop;  // the reason, if ZooKeeper lists the partition as stopped
   bool is_sealing = false;
+  bool follows_deletions = false;
   std::optional<Seal> seal;
 
  private:
+  Offset high_watermark_;
+  std::optional<MonoTime> proven_at_;
   std::optional<Error> problem_;
   MonoTime failing_since_;
   Backoff backoff_{Duration::millis(50), Duration::seconds(2)};

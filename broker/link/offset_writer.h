@@ -3,19 +3,20 @@
 
 #include "broker/subsystem/node_context.h"
 #include "coord/link/orders.h"
+#include "protocol/base/async.h"
 
 namespace quokka::links {
 
 enum class GroupOutcome {
   written,
-  kept,  // The group has members here or has read further, so some of its own offsets stay.
+  kept,       // The group has committed other offsets here, which stay.
+  overtaken,  // The same, and the source's are higher.
   failed,
 };
 
-// Is called on the coordination loop, and calls `done` on any thread. It skips the topics that are
+// It runs on the coordination loop. It skips the topics that are
 // no longer fetched. The offsets get no leader epoch: the source's means nothing here, and a Java
 // consumer would wait for this cluster to reach it.
-void write_copied_offsets(NodeContext& context, const LinkPtr& link, CopiedGroup group,
-                          Function<void(GroupOutcome)> done);
+Async<GroupOutcome> write_copied_offsets(NodeContext& context, LinkPtr link, CopiedGroup group);
 
 }  // namespace quokka::links

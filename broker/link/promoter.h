@@ -19,21 +19,18 @@ namespace quokka::links {
 // the promotion begin. LinkSupervisor owns it, and it runs on the coordination loop.
 class Promoter {
  public:
-  using Reported = Function<void(Result<LinksReport>)>;
   struct Syncs {
     // Creates the mirrors and partitions that the source has gained.
-    std::function<void(Function<void(Status)>)> topics;
+    std::function<Async<Status>()> topics;
     // Copies the configs, offsets and ACLs for the last time.
-    std::function<void(const std::vector<std::string>& topics, Function<void(Status)>)> last;
+    std::function<Async<Status>(const std::vector<std::string>& topics)> last;
     std::function<std::vector<std::string>(const std::vector<std::string>& topics)> warnings;
-    // Returns a sentence for each matching topic that has no mirror.
-    std::function<std::vector<std::string>()> clashes;
   };
 
   Promoter(LinkControl& control, Syncs syncs) : control_(control), syncs_(std::move(syncs)) {}
 
   // The report has no links. The caller adds them.
-  void run(const LinkCommand& command, Reported done);
+  Async<Result<LinksReport>> run(const LinkCommand& command);
 
  private:
   // What the repetitions of one command have established.
@@ -45,24 +42,13 @@ class Promoter {
     MonoTime used_at;
     std::set<std::string> topics;  // that the command has seen before they were promoted
   };
-  struct Attempt {
-    LinkCommand command;
-    std::shared_ptr<Proof> proof;
-    Reported done;
-    LinksReport report{};
-    LinkPtr link{};
-    std::vector<std::string> topics{};  // the selected mirrors that are still fetched
-    SourceEnds source{};
-  };
-  using AttemptPtr = std::shared_ptr<Attempt>;
 
-  // Returns false if the attempt has ended.
-  bool select(const AttemptPtr& attempt);
-  void read_ends(const AttemptPtr& attempt, Function<void(Status)> done);
-  void judge(const AttemptPtr& attempt);
-  void begin(const AttemptPtr& attempt);
-  void await_writable(const AttemptPtr& attempt);
-  void check_source_afterwards(const AttemptPtr& attempt);
+  // Sets the report's selected topics, and returns those that are not being promoted yet.
+  Result<std::vector<std::string>> select(const LinkCommand& command, Proof& proof,
+                                          LinksReport& report);
+  // Returns true if the promotion has begun. Otherwise the report says what it waits for.
+  Async<Result<bool>> prove(const LinkCommand& command, Proof& proof, LinksReport& report);
+  Async<Result<SourceEnds>> read_ends(const Link& link, const std::vector<std::string>& topics);
 
   LinkControl& control_;
   const Syncs syncs_;

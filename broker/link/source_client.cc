@@ -6,13 +6,14 @@
 
 #include "broker/link/source_credentials.h"
 #include "protocol/client/by_topic.h"
+#include "protocol/messages/api_table.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/metadata.h"
 
 namespace quokka::links {
 namespace {
 
-constexpr Duration kConnectTimeout = Duration::seconds(5), kRequestTimeout = Duration::seconds(15);
+constexpr Duration kConnectTimeout = Duration::seconds(5);
 constexpr Duration kNextBrokerDelay = Duration::seconds(1);
 constexpr size_t kAskedBrokersMax = 8, kRequestsWaitingMax = 200'000;
 
@@ -65,17 +66,31 @@ ListedOffsets offsets_in(const Result<Answer<ListOffsetsResponse>>& response,
 
 }  // namespace
 
-struct SourceClient::Search {
-  Wanted wanted;
-  Described done;
-  std::vector<HostPort> brokers;
-  size_t asked = 0, failed = 0;
-  std::optional<Error> error{};
-};
+Result<int16_t> common_version(const ApiVersionsResponse& offered, ApiKey api) {
+  static const std::map<ApiKey, std::pair<int16_t, int16_t>> ranges = {
+      {ApiKey::METADATA, {4, 10}},
+      {ApiKey::FETCH, {4, 13}},
+      {ApiKey::LIST_OFFSETS, {2, 5}},
+      {ApiKey::DESCRIBE_CONFIGS, {1, 2}},
+      {ApiKey::LIST_GROUPS, {0, 4}},
+      {ApiKey::OFFSET_FETCH, {2, 8}},
+      {ApiKey::DESCRIBE_ACLS, {1, 2}},
+      {ApiKey::DESCRIBE_CLUSTER, {0, 0}},
+      {ApiKey::DESCRIBE_SHARE_GROUP_OFFSETS, {0, 0}}};
+  const auto [lowest, highest] = ranges.at(api);
+  const auto key = static_cast<int16_t>(api);
+  for (const auto& each : offered.api_keys)
+    if (each.api_key == key && each.min_version <= highest && each.max_version >= lowest)
+      return std::min(highest, each.max_version);
+  return Error{ErrorCode::UNSUPPORTED_VERSION,
+               fmt::format("The source offers none of the versions {} to {} of the {} API.", lowest,
+                           highest, api_entry(key)->name)};
+}
 
-SourceClient::SourceClient(NodeContext& context, Loop& loop, const Link& link)
+SourceClient::SourceClient(NodeContext& context, Loop& loop, const Link& link, Duration timeout)
     : context_(context),
       settings_{link.name, link.state, link.options, link.source_cluster_id, link.security},
+      timeout_(timeout),
       scope_(loop) {}
 
 bool SourceClient::serves(const Link& link) const {
@@ -101,27 +116,31 @@ std::unique_ptr<ClientConnection> SourceClient::open_connection(const HostPort& 
   return std::make_unique<ClientConnection>(loop(), *streams_, std::move(settings));
 }
 
-ClientConnection& SourceClient::connection_to(const HostPort& broker) {
-  std::unique_ptr<ClientConnection>& connection = connections_[broker.str()];
-  if (!connection) connection = open_connection(broker, kRequestTimeout);
-  return *connection;
+SourceClient::SourcePeer& SourceClient::peer_at(const HostPort& broker) {
+  SourcePeer& peer = peers_[broker.str()];
+  if (!peer.connection) peer.connection = open_connection(broker, timeout_);
+  return peer;
 }
 
-void SourceClient::describe(Wanted wanted, Described done) {
-  if (streams_) return begin_search(std::move(wanted), std::move(done));
-  open_source_streams(context_, scope_, settings_,
-                      [this, wanted = std::move(wanted),
-                       done = std::move(done)](Result<std::shared_ptr<Streams>> opened) mutable {
-                        if (!opened) return done(opened.error());
-                        if (!streams_) streams_ = *std::move(opened);
-                        begin_search(std::move(wanted), std::move(done));
-                      });
+Async<Result<int16_t>> SourceClient::prepare(HostPort broker, ApiKey api) {
+  const Duration throttled = peer_at(broker).throttled_until - loop().now();
+  if (throttled > Duration()) co_await pause_for(loop(), throttled);
+  // Another release may respond on a new connection.
+  if (!peer_at(broker).connection->connected()) peer_at(broker).versions.reset();
+  if (const auto& known = peer_at(broker).versions) co_return common_version(known->message, api);
+  const ApiVersionsRequest request;
+  const Result<int16_t> first = int16_t{0};
+  auto offered = co_await send<ApiVersionsResponse>(broker, request, first);
+  if (!offered) co_return offered.error();
+  if (offered->message.error_code != ErrorCode::NONE)
+    co_return source_error(offered->message.error_code, "its API versions");
+  co_return common_version(peer_at(broker).versions.emplace(*std::move(offered)).message, api);
 }
 
 // The brokers take turns, so that one with stale metadata does not mislead the link for long.
-void SourceClient::begin_search(Wanted wanted, Described done) {
-  std::erase_if(connections_, [](const auto& each) {
-    return !each.second->connected() && each.second->unanswered() == 0;
+std::vector<HostPort> SourceClient::brokers_to_ask() {
+  std::erase_if(peers_, [](const auto& each) {
+    return !each.second.connection->connected() && each.second.connection->unanswered() == 0;
   });
   std::vector<HostPort> brokers;
   const auto add_some = [&](const std::vector<HostPort>& from) {
@@ -134,75 +153,83 @@ void SourceClient::begin_search(Wanted wanted, Described done) {
   const Result<std::vector<HostPort>> bootstrap = parse_servers(settings_.options.source_servers);
   if (bootstrap) add_some(*bootstrap);
   ++searches_;
-  if (brokers.empty())
-    return scope_.post([done = std::move(done)]() mutable {
-      done(invalid_config("The link has no valid address of its source."));
-    });
-  ask_next(std::make_shared<Search>(Search{std::move(wanted), std::move(done), brokers}));
+  return brokers;
 }
 
-void SourceClient::ask_next(const std::shared_ptr<Search>& search) {
-  if (!search->done || search->asked == search->brokers.size()) return;
-  const HostPort broker = search->brokers[search->asked++];
-  scope_.call_after(kNextBrokerDelay, [this, search, asked = search->asked] {
-    if (search->asked == asked) ask_next(search);
-  });
-  ask(broker, search->wanted, [this, search, broker](Result<SourceCluster> cluster) {
-    if (!search->done) return;
-    if (!cluster) {
-      if (!search->error || cluster.code() == kSourceReplaced) search->error = cluster.error();
-      if (++search->failed < search->brokers.size()) return ask_next(search);
-      return std::exchange(search->done, nullptr)(*search->error);
+Async<Result<SourceCluster>> SourceClient::describe_topics(std::vector<std::string> topics) {
+  return describe({std::move(topics)});
+}
+
+Async<Result<SourceCluster>> SourceClient::describe(Wanted wanted) {
+  if (!streams_) {
+    Awaited<Result<std::shared_ptr<Streams>>> opening(loop());
+    open_source_streams(context_, scope_, settings_, opening.callback());
+    const Result<std::shared_ptr<Streams>> opened = co_await opening;
+    if (!opened) co_return opened.error();
+    if (!streams_) streams_ = *opened;
+  }
+  const std::vector<HostPort> brokers = brokers_to_ask();
+  Result<SourceCluster> outcome = invalid_config("The link has no valid address of its source.");
+  size_t responses = 0;
+  Task wake;
+  Scope requests(loop());
+  for (size_t next = 0; !outcome && responses < brokers.size(); ++next) {
+    Awaited<> event(loop());
+    wake = event.callback();
+    if (next < brokers.size()) {
+      event.end_within(kNextBrokerDelay, false);
+      spawn(requests, ask(brokers[next], wanted), [&, next](Result<SourceCluster> cluster) {
+        if (outcome) return;
+        if (cluster) responsive_ = brokers[next];
+        if (++responses == 1 || cluster || cluster.code() == kSourceReplaced)
+          outcome = std::move(cluster);
+        wake();
+      });
     }
-    responsive_ = broker;
-    known_brokers_.clear();
-    for (const auto& [id, address] : cluster->brokers) known_brokers_.push_back(address);
-    std::exchange(search->done, nullptr)(std::move(cluster));
-  });
+    co_await event;
+  }
+  if (!outcome) co_return outcome;
+  known_brokers_.clear();
+  for (const auto& [id, address] : outcome->brokers) known_brokers_.push_back(address);
+  co_return outcome;
 }
 
-void SourceClient::ask(const HostPort& broker, const Wanted& wanted, Described done) {
+Async<Result<SourceCluster>> SourceClient::ask(HostPort broker, const Wanted& wanted) {
+  const Result<int16_t> version = co_await prepare(broker, ApiKey::METADATA);
+  const bool has_operations = wanted.has_operations && version && *version >= 8;
   std::vector<MetadataRequest::MetadataRequestTopic> topics;
-  MetadataRequest request{std::nullopt, false, wanted.has_operations, wanted.has_operations};
+  MetadataRequest request{std::nullopt, false, has_operations, has_operations};
   if (wanted.topics) {
     for (const std::string& topic : *wanted.topics) topics.push_back({Uuid(), topic});
     request.topics = topics;
   }
-  send<MetadataResponse>(
-      broker, request, kMetadataVersion,
-      [this, broker, done = std::move(done)](Result<Answer<MetadataResponse>> response) mutable {
-        if (!response) return done(response.error());
-        Result<SourceCluster> cluster = cluster_of(response->message, broker);
-        const std::string& expected = settings_.source_cluster_id;
-        if (!cluster || expected.empty() || cluster->id == expected)
-          return done(std::move(cluster));
-        done(Error{kSourceReplaced,
-                   fmt::format("The broker at {} belongs to cluster {}, but the link's source is "
-                               "cluster {}.",
-                               broker.str(), cluster->id, expected)});
-      });
+  const auto response = co_await send<MetadataResponse>(broker, request, version);
+  if (!response) co_return response.error();
+  Result<SourceCluster> cluster = cluster_of(response->message, broker);
+  const std::string& expected = settings_.source_cluster_id;
+  if (!cluster || expected.empty() || cluster->id == expected) co_return cluster;
+  co_return Error{
+      kSourceReplaced,
+      fmt::format("The broker at {} belongs to cluster {}, but the link's source is cluster {}.",
+                  broker.str(), cluster->id, expected)};
 }
 
-void SourceClient::describe_everywhere(Wanted wanted, Described done) {
-  describe(wanted, [this, wanted, done = std::move(done)](Result<SourceCluster> first) mutable {
-    if (!first) return done(std::move(first));
-    const auto merged = std::make_shared<Result<SourceCluster>>(*first);
-    const auto gathering = Gathering::begin(
-        loop(), scope_.bind([merged, done = std::move(done)]() mutable { done(*merged); }));
-    for (const auto& [id, address] : first->brokers)
-      ask(address, wanted,
-          gathering->expect<Result<SourceCluster>>([merged](Result<SourceCluster> other) {
-            if (!other)
-              *merged = std::move(other);
-            else if (*merged)
-              (*merged)->merge(*other);
-          }));
-    gathering->all_are_asked();
-  });
+Async<Result<SourceCluster>> SourceClient::describe_everywhere(std::vector<std::string> topics) {
+  const Wanted wanted{std::move(topics)};
+  Result<SourceCluster> merged = co_await describe(wanted);
+  if (!merged) co_return merged;
+  std::vector<Async<Result<SourceCluster>>> requests;
+  for (const auto& [id, address] : merged->brokers) requests.push_back(ask(address, wanted));
+  for (const auto& request : requests) {
+    const Result<SourceCluster> other = co_await request;
+    if (!other) co_return other;
+    merged->merge(*other);
+  }
+  co_return merged;
 }
 
-void SourceClient::list_offsets(const HostPort& leader, const LeaderEpochsByPartition& partitions,
-                                OffsetKind kind, Function<void(ListedOffsets)> done) {
+Async<ListedOffsets> SourceClient::list_offsets(HostPort leader, LeaderEpochsByPartition partitions,
+                                                OffsetKind kind) {
   using Topic = ListOffsetsRequest::ListOffsetsTopic;
   constexpr int64_t kLatest = -1, kEarliest = -2;
   // With this replica id, the latest offset is the log end offset.
@@ -217,17 +244,14 @@ void SourceClient::list_offsets(const HostPort& leader, const LeaderEpochsByPart
   const ListOffsetsRequest request{kind == OffsetKind::log_end ? kDebuggingConsumer : kConsumer,
                                    static_cast<int8_t>(kind == OffsetKind::last_stable),
                                    asked.topics};
-  send<ListOffsetsResponse>(
-      leader, request, kListOffsetsVersion,
-      [partitions, done = std::move(done)](const Result<Answer<ListOffsetsResponse>>& got) mutable {
-        done(offsets_in(got, partitions));
-      });
+  const auto response = co_await call<ListOffsetsResponse>(leader, request);
+  co_return offsets_in(response, partitions);
 }
 
-void SourceClient::list_offsets(const SourceCluster& cluster,
-                                const std::vector<TopicPartition>& partitions, OffsetKind kind,
-                                Function<void(ListedOffsets)> done) {
-  const auto all = std::make_shared<ListedOffsets>();
+Async<ListedOffsets> SourceClient::list_offsets(const SourceCluster& cluster,
+                                                const std::vector<TopicPartition>& partitions,
+                                                OffsetKind kind) {
+  ListedOffsets all;
   std::map<BrokerId, LeaderEpochsByPartition> by_leader;
   for (const TopicPartition& partition : partitions) {
     const SourceLeader& leader = cluster.topics.at(partition.topic)
@@ -235,16 +259,17 @@ void SourceClient::list_offsets(const SourceCluster& cluster,
     if (cluster.brokers.contains(leader.broker))
       by_leader[leader.broker][partition] = leader.epoch;
     else
-      all->emplace(partition,
-                   source_error(ErrorCode::LEADER_NOT_AVAILABLE, "partition " + partition.str()));
+      all.emplace(partition,
+                  source_error(ErrorCode::LEADER_NOT_AVAILABLE, "partition " + partition.str()));
   }
-  const auto gathering = Gathering::begin(
-      loop(), scope_.bind([all, done = std::move(done)]() mutable { done(std::move(*all)); }));
-  gathering->expect()();  // so that `done` never runs within this call
+  std::vector<Async<ListedOffsets>> requests;
   for (const auto& [leader, led] : by_leader)
-    list_offsets(cluster.brokers.at(leader), led, kind,
-                 gathering->expect<ListedOffsets>([all](ListedOffsets got) { all->merge(got); }));
-  gathering->all_are_asked();
+    requests.push_back(list_offsets(cluster.brokers.at(leader), led, kind));
+  for (const auto& request : requests) {
+    ListedOffsets listed = co_await request;
+    all.merge(listed);
+  }
+  co_return all;
 }
 
 }  // namespace quokka::links

@@ -9,31 +9,36 @@
 
 #include "broker/subsystem/node_context.h"
 #include "coord/link/source_cluster.h"
+#include "protocol/base/async.h"
 #include "protocol/client/typed_call.h"
+#include "protocol/messages/api_versions.h"
 
 namespace quokka::links {
 
-// The versions that a link sends. Every Kafka from 2.8 to 4.4 has them.
-inline constexpr int16_t kMetadataVersion = 10, kFetchVersion = 12, kListOffsetsVersion = 5,
-                         kDescribeConfigsVersion = 2, kListGroupsVersion = 4,
-                         kOffsetFetchVersion = 7, kDescribeAclsVersion = 2;
+inline constexpr int16_t kFetchWithIdsVersion = 13;
+// It is that of a default Java consumer.
+inline constexpr Duration kFetchTimeout = Duration::seconds(30);
+
+// Returns the highest version that both the link and that broker have. Fails with
+// UNSUPPORTED_VERSION and the name of the API.
+Result<int16_t> common_version(const ApiVersionsResponse& offered, ApiKey api);
 
 enum class OffsetKind { log_start, high_watermark, last_stable, log_end };
 using ListedOffsets = std::map<TopicPartition, Result<Offset>>;
 using LeaderEpochsByPartition = std::map<TopicPartition, LeaderEpoch>;
 
-// It belongs to one loop. Callbacks run there once, never within the call, and not at all after the
-// client is destroyed. Each error message is a sentence for the operator. It never retries.
+// It belongs to one loop, and must outlive its coroutines. Each error message is a sentence for the
+// operator. It never retries.
 class SourceClient {
  public:
-  using Described = Function<void(Result<SourceCluster>)>;
   struct Wanted {
     std::optional<std::vector<std::string>> topics{};  // nullopt: all
     bool has_operations = false;
   };
 
   // An empty source_cluster_id of the link accepts any cluster.
-  SourceClient(NodeContext& context, Loop& loop, const Link& link);
+  SourceClient(NodeContext& context, Loop& loop, const Link& link,
+               Duration timeout = Duration::seconds(15));
 
   // True if the link still has the address and the security configs of this client.
   bool serves(const Link& link) const;
@@ -41,51 +46,71 @@ class SourceClient {
   // Asks one broker after another, each a second after the last, until one responds. It must have
   // succeeded once before any other method is called. Fails with kSourceReplaced if the address
   // leads to another cluster.
-  void describe(Wanted wanted, Described done);
+  Async<Result<SourceCluster>> describe(Wanted wanted);
+  Async<Result<SourceCluster>> describe_topics(std::vector<std::string> topics);
+  Async<Result<SourceCluster>> describe_brokers() { return describe_topics({}); }
   // Asks all brokers, because one that is cut off from its cluster may name former leaders.
-  void describe_everywhere(Wanted wanted, Described done);
+  Async<Result<SourceCluster>> describe_everywhere(std::vector<std::string> topics);
 
   // Every partition gets a result.
-  void list_offsets(const HostPort& leader, const LeaderEpochsByPartition& partitions,
-                    OffsetKind kind, Function<void(ListedOffsets)> done);
+  Async<ListedOffsets> list_offsets(HostPort leader, LeaderEpochsByPartition partitions,
+                                    OffsetKind kind);
   // The same for partitions of `cluster` with any leaders.
-  void list_offsets(const SourceCluster& cluster, const std::vector<TopicPartition>& partitions,
-                    OffsetKind kind, Function<void(ListedOffsets)> done);
+  Async<ListedOffsets> list_offsets(const SourceCluster& cluster,
+                                    const std::vector<TopicPartition>& partitions, OffsetKind kind);
 
+  // Waits while the broker throttles this client, and returns the version for the next request.
+  Async<Result<int16_t>> prepare(HostPort broker, ApiKey api);
+  // An error in `version` is passed on.
   template <class Response, class Request>
-  void send(const HostPort& broker, const Request& request, int16_t version,
-            Function<void(Result<Answer<Response>>)> done) {
-    // A connection reports its failure even after it is destroyed.
-    auto on_response = [done = std::move(done)](Result<Answer<Response>> response) mutable {
-      if (!response) return done(unreachable(response.error()));
-      done(std::move(response));
-    };
-    quokka::send<Response>(connection_to(broker), request, version,
-                           scope_.bind(std::move(on_response)));
+  Async<Result<Answer<Response>>> send(HostPort broker, const Request& request,
+                                       Result<int16_t> version) {
+    if (!version) co_return version.error();
+    Awaited<Result<Answer<Response>>> responded(loop());
+    quokka::send<Response>(*peer_at(broker).connection, request, *version, responded.callback());
+    Result<Answer<Response>> response = co_await responded;
+    if (!response) co_return unreachable(response.error());
+    peer_at(broker).throttled_until =
+        loop().now() + throttle_of(response->message.throttle_time_ms);
+    co_return std::move(response);
   }
+  // Both, for a request that is the same in all versions.
+  template <class Response, class Request>
+  Async<Result<Answer<Response>>> call(HostPort broker, const Request& request) {
+    const Result<int16_t> version = co_await prepare(broker, Request::kApiKey);
+    co_return co_await send<Response>(broker, request, version);
+  }
+
   // The broker that has last described the cluster.
   const HostPort& responsive_broker() const { return responsive_; }
   // Returns a connection for requests that wait. It must not outlive this client.
   std::unique_ptr<ClientConnection> open_connection(const HostPort& broker, Duration timeout);
+  static Duration throttle_of(int32_t millis) {
+    return Duration::millis(std::clamp(millis, 0, 30'000));
+  }
   static Error unreachable(const Error& cause);
 
   Loop& loop() const { return scope_.loop(); }
 
  private:
-  struct Search;
+  struct SourcePeer {
+    std::unique_ptr<ClientConnection> connection;
+    std::optional<Answer<ApiVersionsResponse>> versions;
+    MonoTime throttled_until;
+  };
 
-  void begin_search(Wanted wanted, Described done);
-  void ask_next(const std::shared_ptr<Search>& search);
-  void ask(const HostPort& broker, const Wanted& wanted, Described done);
-  ClientConnection& connection_to(const HostPort& broker);
+  std::vector<HostPort> brokers_to_ask();
+  Async<Result<SourceCluster>> ask(HostPort broker, const Wanted& wanted);
+  SourcePeer& peer_at(const HostPort& broker);
 
   NodeContext& context_;
   Link settings_;  // without mirrors
+  const Duration timeout_;
   std::shared_ptr<Streams> streams_;
   std::vector<HostPort> known_brokers_;
   HostPort responsive_;
   size_t searches_ = 0;
-  std::map<std::string, std::unique_ptr<ClientConnection>> connections_;  // by address
+  std::map<std::string, SourcePeer> peers_;  // by address
   Scope scope_;
 };
 

@@ -1,132 +1,44 @@
 #include "broker/link/source_queries.h"
 
-#include <utility>
-
+#include <fmt/core.h>
 #include "coord/link/link_json.h"
-#include "coord/link/topic_selection.h"
-#include "protocol/messages/api_versions.h"
 #include "protocol/messages/describe_acls.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_configs.h"
-#include "protocol/messages/list_groups.h"
-#include "protocol/messages/offset_fetch.h"
 
 namespace quokka::links {
 namespace {
 
-constexpr size_t kOffsetFetchesInFlight = 100;
-
-ConfigsByTopic configs_in(const Result<Answer<DescribeConfigsResponse>>& response,
-                          const std::vector<std::string>& topics) {
-  constexpr int8_t kDefaultConfigSource = 5;
-  ConfigsByTopic all;
+ConfigsByName configs_in(const Result<Answer<DescribeConfigsResponse>>& response, ConfigsOf type,
+                         const std::vector<std::string>& names) {
+  constexpr int8_t kDefaultConfigSource = 5, kGroupConfigSource = 8;
+  const bool is_group = type == ConfigsOf::groups;
+  const std::string subject = is_group ? "the configs of group " : "the configs of topic ";
+  ConfigsByName all;
   if (response) {
     for (const auto& result : response->message.results) {
-      const std::string topic(result.resource_name);
+      const std::string resource(result.resource_name);
       SourceConfigs configs;
       for (const auto& each : result.configs)
-        if (each.value)
+        if (each.value && (is_group ? each.config_source == kGroupConfigSource
+                                    : std::ranges::count(copied_config_keys(), each.name) > 0))
           configs[std::string(each.name)] = {std::string(*each.value),
                                              each.config_source == kDefaultConfigSource};
       if (result.error_code != ErrorCode::NONE)
-        all.emplace(topic, source_error(result.error_code, "the configs of topic " + topic));
-      else if (!configs.empty())
-        all.emplace(topic, std::move(configs));
+        all.emplace(resource, source_error(result.error_code, subject + resource));
+      else if (is_group || !result.configs.empty())
+        all.emplace(resource, std::move(configs));
     }
   }
-  for (const std::string& topic : topics)
-    if (!all.contains(topic))
-      all.emplace(topic, response ? source_error(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
-                                                 "the configs of topic " + topic)
-                                  : response.error());
+  for (const std::string& each : names) {
+    if (response.code() == ErrorCode::UNSUPPORTED_VERSION) all.emplace(each, SourceConfigs());
+    if (!all.contains(each))
+      all.emplace(each, response
+                            ? source_error(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, subject + each)
+                            : response.error());
+  }
   return all;
 }
-
-// The requests of one read_source_groups(). Its callbacks keep it alive.
-struct GroupReading : std::enable_shared_from_this<GroupReading> {
-  using Queue = std::shared_ptr<std::vector<std::string>>;
-
-  GroupReading(SourceClient& from, Function<void(SourceGroups)> called)
-      : source(from), done(std::move(called)) {}
-
-  void fail(const Error& error) {
-    if (result.status) result.status = error;
-  }
-  void settle() {
-    if (--pending == 0) done(std::move(result));
-  }
-
-  void list(const HostPort& broker) {
-    ++pending;
-    source.send<ListGroupsResponse>(
-        broker, ListGroupsRequest(), kListGroupsVersion,
-        [self = shared_from_this(), broker](const Result<Answer<ListGroupsResponse>>& response) {
-          if (!response)
-            self->fail(response.error());
-          else if (response->message.error_code != ErrorCode::NONE)
-            self->fail(source_error(response->message.error_code, "the list of groups"));
-          else
-            self->on_listed(broker, response->message);
-          self->settle();
-        });
-  }
-
-  void on_listed(const HostPort& broker, const ListGroupsResponse& response) {
-    const Queue queue = std::make_shared<std::vector<std::string>>();
-    for (const auto& group : response.groups) {
-      if (group.protocol_type == "share" || (patterns && !patterns->matches(group.group_id)))
-        continue;
-      const std::string& id = queue->emplace_back(group.group_id);
-      result.groups[id].has_members = group.group_state != "Empty" && group.group_state != "Dead";
-    }
-    for (size_t i = 0; i < kOffsetFetchesInFlight; ++i) fetch_next(broker, queue);
-  }
-
-  void fetch_next(const HostPort& broker, const Queue& queue) {
-    if (queue->empty()) return;
-    const std::string group = std::move(queue->back());
-    queue->pop_back();
-    OffsetFetchRequest request;
-    request.group_id = group;
-    request.topics = std::nullopt;
-    request.require_stable = !stable_topics.empty();
-    ++pending;
-    source.send<OffsetFetchResponse>(broker, request, kOffsetFetchVersion,
-                                     [self = shared_from_this(), broker, queue,
-                                      group](const Result<Answer<OffsetFetchResponse>>& response) {
-                                       if (response) {
-                                         self->on_offsets(group, response->message);
-                                         self->fetch_next(broker, queue);
-                                       } else {
-                                         self->fail(response.error());
-                                       }
-                                       self->settle();
-                                     });
-  }
-
-  void on_offsets(const std::string& group, const OffsetFetchResponse& response) {
-    if (response.error_code == ErrorCode::GROUP_ID_NOT_FOUND) return;
-    if (response.error_code != ErrorCode::NONE)
-      return fail(source_error(response.error_code, "group " + group));
-    for (const auto& topic : response.topics) {
-      if (!stable_topics.empty() && !stable_topics.contains(std::string(topic.name))) continue;
-      for (const auto& each : topic.partitions) {
-        if (each.error_code != ErrorCode::NONE)
-          fail(source_error(each.error_code, "group " + group));
-        else if (each.committed_offset.value >= 0)
-          result.groups[group].offsets[{std::string(topic.name), each.partition_index}] = {
-              each.committed_offset.value, std::string(each.metadata.value_or(""))};
-      }
-    }
-  }
-
-  SourceClient& source;
-  Function<void(SourceGroups)> done;
-  std::optional<NamePatterns> patterns;
-  std::set<std::string> stable_topics;
-  size_t pending = 0;
-  SourceGroups result;
-};
 
 Result<std::vector<LinkedAcl>> acls_in(const DescribeAclsResponse& response) {
   if (response.error_code == ErrorCode::SECURITY_DISABLED)
@@ -152,6 +64,7 @@ Result<std::vector<LinkedAcl>> acls_in(const DescribeAclsResponse& response) {
 }
 
 Result<std::vector<LinkReport>> links_in(const Result<Answer<DescribeClusterResponse>>& answer) {
+  if (answer.code() == ErrorCode::UNSUPPORTED_VERSION) return std::vector<LinkReport>();
   if (!answer) return answer.error();
   const DescribeClusterResponse& response = answer->message;
   if (response.error_code != ErrorCode::NONE) return source_error(response.error_code, "its links");
@@ -161,76 +74,60 @@ Result<std::vector<LinkReport>> links_in(const Result<Answer<DescribeClusterResp
   return std::move(report->links);
 }
 
+Async<Status> check_broker(SourceClient& source, BrokerId broker, HostPort address) {
+  Result<int16_t> version = co_await source.prepare(address, ApiKey::FETCH);
+  if (version) version = co_await source.prepare(address, ApiKey::LIST_OFFSETS);
+  if (version) co_return {};
+  if (version.code() == ErrorCode::UNSUPPORTED_VERSION) co_return version.error();
+  co_return Error{version.code(),
+                  fmt::format("{} The source advertises that address for its broker {}. Every "
+                              "broker here must reach all its advertised.listeners.",
+                              version.error().message, broker.value)};
+}
+
 }  // namespace
 
-void read_source_configs(SourceClient& source, const std::vector<std::string>& topics,
-                         Function<void(ConfigsByTopic)> done) {
-  constexpr int8_t kTopicResource = 2;
+Async<Status> check_connections(SourceClient& source) {
+  const Result<SourceCluster> cluster = co_await source.describe_brokers();
+  if (!cluster) co_return cluster.error();
+  std::vector<Async<Status>> checks;
+  for (const auto& [id, address] : cluster->brokers)
+    checks.push_back(check_broker(source, id, address));
+  co_return co_await first_error(checks);
+}
+
+Async<ConfigsByName> read_source_configs(SourceClient& source, ConfigsOf type,
+                                         std::vector<std::string> names) {
   const std::vector<std::string_view> keys(copied_config_keys().begin(),
                                            copied_config_keys().end());
   std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources;
-  for (const std::string& topic : topics) resources.push_back({kTopicResource, topic, keys});
-  source.send<DescribeConfigsResponse>(
-      source.responsive_broker(), DescribeConfigsRequest{resources}, kDescribeConfigsVersion,
-      [topics, done = std::move(done)](const Result<Answer<DescribeConfigsResponse>>& got) mutable {
-        done(configs_in(got, topics));
-      });
-}
-
-void read_source_groups(SourceClient& source, const SourceCluster& cluster,
-                        const LinkOptions& options, std::set<std::string> stable_topics,
-                        Function<void(SourceGroups)> done) {
-  const auto reading = std::make_shared<GroupReading>(source, std::move(done));
-  reading->stable_topics = std::move(stable_topics);
-  if (!options.groups.empty()) {
-    Result<NamePatterns> patterns = NamePatterns::compile(options.groups, "--group");
-    if (!patterns) reading->fail(patterns.error());
-    reading->patterns = patterns ? *std::move(patterns) : NamePatterns();
+  for (const std::string& each : names) {
+    resources.push_back({static_cast<int8_t>(type), each, std::nullopt});
+    if (type == ConfigsOf::topics) resources.back().configuration_keys = keys;
   }
-  for (const auto& [id, address] : cluster.brokers) reading->list(address);
+  const DescribeConfigsRequest request{resources};
+  const auto response =
+      co_await source.call<DescribeConfigsResponse>(source.responsive_broker(), request);
+  co_return configs_in(response, type, names);
 }
 
-void read_source_acls(SourceClient& source, Function<void(Result<std::vector<LinkedAcl>>)> done) {
+Async<Result<std::vector<LinkedAcl>>> read_source_acls(SourceClient& source) {
   constexpr int8_t kAny = 1;
   const DescribeAclsRequest request{kAny,         std::nullopt, kAny, std::nullopt,
                                     std::nullopt, kAny,         kAny};
-  source.send<DescribeAclsResponse>(
-      source.responsive_broker(), request, kDescribeAclsVersion,
-      [done = std::move(done)](const Result<Answer<DescribeAclsResponse>>& response) mutable {
-        done(response ? acls_in(response->message) : response.error());
-      });
+  const auto response =
+      co_await source.call<DescribeAclsResponse>(source.responsive_broker(), request);
+  co_return response ? acls_in(response->message) : response.error();
 }
 
-void read_source_links(SourceClient& source, Function<void(Result<std::vector<LinkReport>>)> done) {
-  // A broker closes the connection after a request that it does not know.
-  auto on_versions = [&source, broker = source.responsive_broker(), done = std::move(done)](
-                         const Result<Answer<ApiVersionsResponse>>& versions) mutable {
-    if (!versions) return done(versions.error());
-    if (std::ranges::count(versions->message.api_keys,
-                           static_cast<int16_t>(ApiKey::DESCRIBE_CLUSTER),
-                           &ApiVersionsResponse::ApiVersion::api_key) == 0)
-      return done(std::vector<LinkReport>());
-    const std::string query = json_of(LinkQuery{.detail = LinkQuery::Detail::stored});
-    DescribeClusterRequest request;
-    request.link_query = bytes_of(query);
-    source.send<DescribeClusterResponse>(
-        broker, request, 0,
-        [done = std::move(done)](const Result<Answer<DescribeClusterResponse>>& answer) mutable {
-          done(links_in(answer));
-        });
-  };
-  source.send<ApiVersionsResponse>(source.responsive_broker(), ApiVersionsRequest(), 0,
-                                   std::move(on_versions));
-}
-
-std::set<std::string> echoes_of(const std::vector<LinkReport>& links,
-                                const std::string& cluster_id) {
-  std::set<std::string> echoes;
-  for (const LinkReport& link : links)
-    for (const MirrorReport& mirror : link.mirrors)
-      if (link.source_cluster_id == cluster_id && mirror.state != "promoted")
-        echoes.insert(mirror.topic);
-  return echoes;
+Async<Result<std::vector<LinkReport>>> read_source_links(SourceClient& source,
+                                                         LinkQuery::Detail detail) {
+  const std::string query = json_of(LinkQuery{.detail = detail});
+  DescribeClusterRequest request;
+  request.link_query = bytes_of(query);
+  const auto response =
+      co_await source.call<DescribeClusterResponse>(source.responsive_broker(), request);
+  co_return links_in(response);
 }
 
 }  // namespace quokka::links

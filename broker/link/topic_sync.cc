@@ -2,8 +2,11 @@
 
 #include <utility>
 
+#include "broker/link/config_sync.h"
+#include "broker/link/source_queries.h"
 #include "broker/topics/topic_creation.h"
 #include "coord/audit/change_audit.h"
+#include "coord/link/setup_plan.h"
 #include "coord/link/topic_selection.h"
 #include "coord/topics/topic_writer.h"
 
@@ -36,7 +39,7 @@ bool is_creating(const Link& link) {
 }
 
 // `ids` has the topic id that each name has in ZooKeeper, or zero if the source's topic is gone.
-Status end_creations(Link& link, const std::map<std::string, TopicId>& ids) {
+void end_creations(Link& link, const std::map<std::string, TopicId>& ids) {
   for (const auto& [topic, id] : ids) {
     const auto found = link.mirrors.find(topic);
     if (found == link.mirrors.end() || found->second.state != MirrorState::creating) continue;
@@ -45,243 +48,202 @@ Status end_creations(Link& link, const std::map<std::string, TopicId>& ids) {
     else
       link.mirrors.erase(found);
   }
-  return {};
+}
+
+Async<Result<StoredTopic>> stored_topic(NodeContext& context, const std::string& topic) {
+  Awaited<Result<StoredTopic>> read(context.loop());
+  read_topic(context.services().get<ZookeeperSession>(), topic, read.callback());
+  co_return co_await read;
+}
+
+// `ids` gets the id of the topic that has the name, which may be a client's.
+Async<Status> create_mirror_topic(NodeContext& context, const Link& link, const std::string& topic,
+                                  const SourceCluster& source, const ConfigsByName& configs,
+                                  std::map<std::string, TopicId>& ids) {
+  const Mirror& mirror = link.mirrors.at(topic);
+  const Result<const SourceTopic*> theirs = find_source_topic(source, mirror);
+  const Result<SourceConfigs>& own = configs.at(mirror.source_topic);
+  if (!theirs || !own) co_return about_topic("create", topic, own ? theirs.error() : own.error());
+  const ConfigSnapshotPtr settings = context.configuration().get();
+  const Properties overrides =
+      with_source_configs({}, accepted_configs(context, topic, *own), false);
+  const auto plan_with = [&](int16_t factor) {
+    return plan_topic({topic, mirror.partition_count, factor, std::nullopt, overrides, {}},
+                      *context.view().get(), *settings,
+                      context.services().get<TopicCreator>().placer());
+  };
+  Result<TopicPlan> plan = plan_with(mirror_replication_factor(
+      **theirs, *context.view().get(), settings->config.default_replication_factor));
+  // Some of the live brokers are decommissioned.
+  if (plan.code() == ErrorCode::INVALID_REPLICATION_FACTOR) plan = plan_with(-1);
+  Status status = plan ? Status() : plan.error();
+  if (plan) {
+    Awaited<Status> created(context.loop());
+    create_topic(context.services().get<ZookeeperSession>(),
+                 {topic, mirror.topic_id, plan->configs, plan->assignment}, created.callback());
+    status = co_await created;
+  }
+  if (status) {
+    audit_observation(fmt::format("Topic {} created: partition count {}, topic id {}", topic,
+                                  mirror.partition_count, mirror.topic_id.str()),
+                      "Mirror of link " + link.name);
+    ids[topic] = mirror.topic_id;
+  } else if (status.code() == ErrorCode::TOPIC_ALREADY_EXISTS) {
+    const Result<StoredTopic> read = co_await stored_topic(context, topic);
+    // A topic that the view lacks may be in deletion, so the mirror waits for its name.
+    if (read && (read->topic.id == mirror.topic_id ||
+                 context.view().get()->topic(read->topic.id) != nullptr))
+      ids[topic] = read->topic.id;
+  }
+  co_return ids.contains(topic) ? Status() : about_topic("create", topic, status.error());
+}
+
+Async<Status> grow_topic(NodeContext& context, const std::string& topic, int32_t count) {
+  const Result<StoredTopic> stored = co_await stored_topic(context, topic);
+  if (!stored) co_return stored.error();
+  if (std::ssize(stored->topic.partitions) >= count) co_return {};
+  Result<znodes::ReplicaLists> added =
+      plan_more_partitions(topic, stored->topic, count, std::nullopt, *context.view().get(),
+                           context.services().get<TopicCreator>().placer());
+  if (!added) co_return added.error();
+  Awaited<Status> written(context.loop());
+  add_partitions(context.services().get<ZookeeperSession>(), topic, *std::move(added),
+                 written.callback());
+  co_return co_await written;
 }
 
 }  // namespace
 
-int16_t mirror_replication_factor(const SourceTopic& source, NodeContext& context) {
-  const auto live = static_cast<int32_t>(context.view().get()->brokers().size());
-  const int32_t own = context.configuration().get()->config.default_replication_factor;
-  return static_cast<int16_t>(std::max(own, std::min({source.replication_factor, live, 3})));
-}
-
-void TopicSync::note(const Status& status) {
-  if (status_) status_ = status;
-}
-
-void TopicSync::finish(const Status& status) {
-  note(status);
-  source_ = {};
-  std::exchange(done_, nullptr)(std::exchange(status_, {}));
-}
-
-void TopicSync::run(Function<void(Status)> done) {
-  done_ = std::move(done);
-  control_.source().describe({}, [this](Result<SourceCluster> cluster) {
-    if (!cluster) return finish(cluster.error());
-    source_ = *std::move(cluster);
-    find_topics();
-  });
-}
-
-void TopicSync::find_topics() {
+Async<Status> TopicSync::run() {
+  const MonoTime began = control_.loop().now();
+  const SourceClient::Wanted everything;
+  const Result<SourceCluster> source = co_await control_.source().describe(everything);
+  if (!source) co_return source.error();
+  const Status added = co_await add_mirrors(*source);
+  Status created;
+  while (created && is_creating(*control_.link())) created = co_await create_topics(*source);
+  const Status grown = co_await add_partitions_of(*source);
+  if (!added) co_return added;
+  LinkFacts& facts = control_.facts();
+  facts.listed_at = began;
+  facts.source_partitions.clear();
   const LinkPtr link = control_.link();
-  const Result<NewMirrors> found =
-      find_new_mirrors(*link, source_, {}, *control_.context().view().get(), control_.all_links());
-  if (!found) return finish(found.error());
-  if (found->mirrors.empty() && found->clashes.empty()) return add_mirrors({});
-  read_source_links(control_.source(), [this, link](const Result<std::vector<LinkReport>>& theirs) {
-    const std::string& own_id =
-        control_.context().services().get<const BrokerIdentity>().cluster_id;
-    if (theirs) return add_mirrors(echoes_of(*theirs, own_id));
-    // Without a prefix, a topic that came from here has a name that is taken here.
-    if (link->options.prefix.empty()) return add_mirrors({});
-    note(theirs.error());
-    create_topics();
-  });
+  for (const auto& [topic, mirror] : link->mirrors)
+    if (const auto found = find_source_topic(*source, mirror))
+      facts.source_partitions[topic] = static_cast<int32_t>((*found)->leaders.size());
+  co_return created ? grown : created;
 }
 
-void TopicSync::add_mirrors(const std::set<std::string>& echoes) {
-  NodeContext& context = control_.context();
-  Result<NewMirrors> found = find_new_mirrors(*control_.link(), source_, echoes,
-                                              *context.view().get(), control_.all_links());
-  if (!found) return finish(found.error());
-  clashes_ = std::move(found->clashes);
-  if (found->mirrors.empty()) return create_topics();
-  for (auto& [topic, mirror] : found->mirrors) {
-    mirror.id = draw_id(context.ports().random);
-    mirror.topic_id = draw_id(context.ports().random);
-    mirror.since_ms = context.loop().wall_now().ms;
+Async<Status> TopicSync::add_mirrors(const SourceCluster& source) {
+  const MonoTime asked_at = control_.loop().now();
+  const auto theirs = co_await read_their_links();
+  if (!theirs) co_return theirs.error();
+  Result<NewMirrors> found = find_new_mirrors(*control_.link(), source,
+                                              echoes_of(origins_of(*theirs), control_.cluster_id()),
+                                              *control_.view(), control_.all_links());
+  if (!found) co_return found.error();
+  control_.facts().missing = found->missing;
+  for (auto& [topic, mirror] : found->mirrors)
+    identify(mirror, random_of(control_.context()), control_.loop().wall_now());
+  const LinkControl::Update add = [&](Link& link) {
+    if (link.state == LinkState::active)
+      link.mirrors.insert(found->mirrors.begin(), found->mirrors.end());
+    follow_chain(link, *theirs, control_.cluster_id());
+  };
+  const Status stored = co_await control_.update(add);
+  note_upstream(control_.facts(), *control_.link(), *theirs, asked_at, control_.loop().now());
+  co_return stored;
+}
+
+Async<Result<std::vector<LinkReport>>> TopicSync::read_their_links() {
+  const std::vector<LinkReport> none;
+  if (control_.loop().now() < denied_until_) co_return none;
+  const auto stored = co_await read_source_links(control_.source());
+  // Without a prefix, a topic that came from here has a name that is taken here.
+  if (stored.code() == ErrorCode::CLUSTER_AUTHORIZATION_FAILED &&
+      control_.link()->options.prefix.empty()) {
+    denied_until_ = control_.loop().now() + Duration::seconds(600);
+    co_return none;
   }
-  control_.change(
-      [added = std::move(found->mirrors)](Link& link) {
-        if (link.state == LinkState::active) link.mirrors.insert(added.begin(), added.end());
-        return Status();
-      },
-      [this](const Status& status) {
-        note(status);
-        create_topics();
-      });
+  if (!stored || origins_of(*stored).empty()) co_return stored;
+  // Only the source's controller knows how far its own mirrors lag.
+  const auto polled = co_await read_source_links(control_.source(), LinkQuery::Detail::topics);
+  co_return polled ? polled : stored;
 }
 
-void TopicSync::create_topics() {
+Async<Status> TopicSync::create_topics(const SourceCluster& source) {
   const LinkPtr link = control_.link();
-  if (!is_creating(*link)) return add_partitions_of_source();
-  std::vector<std::string> created, sources;
-  const auto ids = std::make_shared<std::map<std::string, TopicId>>();
+  std::vector<std::string> topics, sources;
+  std::map<std::string, TopicId> ids;
   for (const auto& [topic, mirror] : link->mirrors) {
-    if (mirror.state != MirrorState::creating || created.size() == kCreatedAtOnceMax) continue;
-    if (find_source_topic(source_, mirror).code() == kSourceTopicGone) {
-      (*ids)[topic] = TopicId();
+    if (mirror.state != MirrorState::creating || topics.size() == kCreatedAtOnceMax) continue;
+    if (find_source_topic(source, mirror).code() == kSourceTopicGone) {
+      ids[topic] = TopicId();
       continue;
     }
-    created.push_back(topic);
+    topics.push_back(topic);
     sources.push_back(mirror.source_topic);
   }
-  auto store = control_.scope().bind([this, ids] {
-    control_.change([ids](Link& stored) { return end_creations(stored, *ids); },
-                    [this](const Status& status) {
-                      note(status);
-                      if (status_) return create_topics();
-                      add_partitions_of_source();
-                    });
-  });
-  auto create = [this, link, created, ids, store](const ConfigsByTopic& configs) {
-    const auto gathering = Gathering::begin(control_.context().loop(), store);
-    for (const std::string& topic : created) {
-      const Mirror& mirror = link->mirrors.at(topic);
-      const Result<SourceConfigs>& own = configs.at(mirror.source_topic);
-      auto take = gathering->expect<Result<TopicId>>(
-          control_.scope().bind([this, ids, topic](const Result<TopicId>& id) {
-            if (!id) return note(about_topic("create", topic, id.error()));
-            (*ids)[topic] = *id;
-          }));
-      if (own)
-        create_topic_of(topic, mirror, *own, std::move(take));
-      else
-        take(own.error());
-    }
-    gathering->all_are_asked();
-  };
-  control_.poll({}, [this, link, sources, create] {
-    const Status known =
-        check_all_brokers_know(*link, control_.progress(), *control_.context().view().get());
-    if (known) return read_source_configs(control_.source(), sources, create);
-    note(known);
-    add_partitions_of_source();
-  });
+  co_await control_.poll();
+  if (Status known = check_all_brokers_know(*link, control_.facts().progress, *control_.view());
+      !known)
+    co_return known;
+  const ConfigsByName configs =
+      co_await read_source_configs(control_.source(), ConfigsOf::topics, sources);
+  std::vector<Async<Status>> creations;
+  for (const std::string& topic : topics)
+    creations.push_back(
+        create_mirror_topic(control_.context(), *link, topic, source, configs, ids));
+  const Status created = co_await first_error(creations);
+  const LinkControl::Update store = [&](Link& stored) { end_creations(stored, ids); };
+  const Status stored = co_await control_.update(store);
+  co_return created ? stored : created;
 }
 
-// The result is the id of the topic that has the name, which may be a client's.
-void TopicSync::create_topic_of(const std::string& topic, const Mirror& mirror,
-                                const SourceConfigs& configs,
-                                Function<void(Result<TopicId>)> done) {
-  NodeContext& context = control_.context();
-  ZookeeperSession& session = context.services().get<ZookeeperSession>();
-  const auto plan_with = [&](int16_t factor) {
-    return plan_topic({topic,
-                       mirror.partition_count,
-                       factor,
-                       std::nullopt,
-                       with_source_configs({}, configs, false),
-                       {}},
-                      *context.view().get(), *context.configuration().get(),
-                      context.services().get<TopicCreator>().placer());
-  };
-  const Result<const SourceTopic*> source = find_source_topic(source_, mirror);
-  if (!source) return done(source.error());
-  Result<TopicPlan> plan = plan_with(mirror_replication_factor(**source, context));
-  // Some of the live brokers are decommissioned.
-  if (plan.code() == ErrorCode::INVALID_REPLICATION_FACTOR) plan = plan_with(-1);
-  std::string change = fmt::format("Topic {} created: partition count {}, topic id {}", topic,
-                                   mirror.partition_count, mirror.topic_id.str());
-  auto on_created = [&context, &session, topic, id = mirror.topic_id, change = std::move(change),
-                     origin = "Mirror of link " + control_.link()->name,
-                     done = std::move(done)](const Status& status) mutable {
-    if (status) audit_observation(change, origin);
-    if (status) return done(id);
-    if (status.code() != ErrorCode::TOPIC_ALREADY_EXISTS) return done(status.error());
-    read_topic(
-        session, topic,
-        [&context, id, status, done = std::move(done)](const Result<StoredTopic>& read) mutable {
-          // A topic that the view lacks may be in deletion, so the mirror waits for its name.
-          if (read && read->topic.id != id &&
-              context.view().get()->topic(read->topic.id) == nullptr)
-            return done(status.error());
-          done(read ? Result<TopicId>(read->topic.id) : read.error());
-        });
-  };
-  if (!plan) return on_created(plan.error());
-  create_topic(session, {topic, mirror.topic_id, plan->configs, plan->assignment},
-               std::move(on_created));
-}
-
-void TopicSync::add_partitions_of_source() {
-  const auto counts = std::make_shared<std::map<Uuid, int32_t>>();  // by mirror
-  const auto store = [counts](Link& link) {
-    for (auto& [topic, mirror] : link.mirrors)
-      if (const auto count = counts->find(mirror.id); count != counts->end() && mirror.is_fetched())
-        mirror.partition_count = std::max(mirror.partition_count, count->second);
-    return Status();
-  };
-  const auto gathering =
-      Gathering::begin(control_.context().loop(), control_.scope().bind([this, counts, store] {
-        if (counts->empty()) return finish({});
-        control_.change(store, [this](const Status& status) { finish(status); });
-      }));
+Async<Status> TopicSync::add_partitions_of(const SourceCluster& source) {
   const LinkPtr link = control_.link();
-  for (const auto& [topic, mirror] : link->mirrors) {
-    if (!mirror.is_fetched()) continue;
-    const Result<const SourceTopic*> source = find_source_topic(source_, mirror);
-    const int32_t count = source ? static_cast<int32_t>((*source)->leaders.size()) : 0;
-    if (count <= mirror.partition_count) continue;
-    auto take = [this, counts, grown = topic, id = mirror.id, count](const Status& status) {
-      if (!status) return note(about_topic("add partitions to", grown, status.error()));
-      (*counts)[id] = count;
-    };
-    grow(topic, count, gathering->expect<Status>(control_.scope().bind(std::move(take))));
+  std::map<Uuid, int32_t> counts;  // by mirror
+  Status status;
+  for (const auto& each : link->mirrors) {
+    const Result<const SourceTopic*> theirs = find_source_topic(source, each.second);
+    const int32_t count = theirs ? static_cast<int32_t>((*theirs)->leaders.size()) : 0;
+    if (!each.second.is_fetched() || count <= each.second.partition_count) continue;
+    // An adopted topic may turn out to be another one, and partitions cannot be removed.
+    if (each.second.is_adopted && each.second.state == MirrorState::reversing) continue;
+    const Status grown = co_await grow_topic(control_.context(), each.first, count);
+    if (grown)
+      counts[each.second.id] = count;
+    else
+      status = about_topic("add partitions to", each.first, grown.error());
   }
-  gathering->all_are_asked();
-}
-
-void TopicSync::grow(const std::string& topic, int32_t count, Function<void(Status)> done) {
-  NodeContext& context = control_.context();
-  ZookeeperSession& session = context.services().get<ZookeeperSession>();
-  read_topic(session, topic,
-             [&context, &session, topic, count,
-              done = std::move(done)](const Result<StoredTopic>& stored) mutable {
-               if (!stored) return done(stored.error());
-               if (std::ssize(stored->topic.partitions) >= count) return done({});
-               Result<znodes::ReplicaLists> added = plan_more_partitions(
-                   topic, stored->topic, count, std::nullopt, *context.view().get(),
-                   context.services().get<TopicCreator>().placer());
-               if (!added) return done(added.error());
-               add_partitions(session, topic, *std::move(added), std::move(done));
-             });
-}
-
-void TopicSync::forget_deleted_topics() {
-  if (std::exchange(is_forgetting_, true)) return;
-  const auto gone = std::make_shared<std::set<Uuid>>();
-  const auto forget = [gone](Link& link) {
-    std::erase_if(link.mirrors, [&](const auto& each) { return gone->contains(each.second.id); });
-    return Status();
+  const LinkControl::Update store = [&](Link& stored) {
+    for (auto& [topic, mirror] : stored.mirrors)
+      if (const auto count = counts.find(mirror.id); count != counts.end() && mirror.is_fetched())
+        mirror.partition_count = std::max(mirror.partition_count, count->second);
   };
-  NodeContext& context = control_.context();
-  const auto gathering =
-      Gathering::begin(context.loop(), control_.scope().bind([this, gone, forget] {
-        is_forgetting_ = !gone->empty();
-        if (is_forgetting_)
-          control_.change(forget, [this](const Status&) { is_forgetting_ = false; });
-      }));
+  const Status stored = co_await control_.update(store);
+  co_return status ? stored : status;
+}
+
+Async<Status> TopicSync::forget_deleted_topics() {
   const LinkPtr link = control_.link();
-  const ClusterViewPtr view = context.view().get();
-  for (const auto& [topic, mirror] : link->mirrors) {
+  std::set<Uuid> gone;
+  for (const auto& each : link->mirrors) {
+    const Mirror& mirror = each.second;
     // A promoted mirror stays, so that its topic does not come back after a deletion.
     if (mirror.state == MirrorState::creating || mirror.state == MirrorState::promoted ||
-        view->topic(mirror.topic_id) != nullptr)
+        control_.view()->topic(mirror.topic_id) != nullptr)
       continue;
     // The view may lag, so ZooKeeper decides.
-    auto take = [gone, id = mirror.id,
-                 topic_id = mirror.topic_id](const Result<StoredTopic>& read) {
-      if (read ? read->topic.id != topic_id : read.code() == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
-        gone->insert(id);
-    };
-    read_topic(context.services().get<ZookeeperSession>(), topic,
-               gathering->expect<Result<StoredTopic>>(take));
+    const Result<StoredTopic> read = co_await stored_topic(control_.context(), each.first);
+    if (read ? read->topic.id != mirror.topic_id
+             : read.code() == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
+      gone.insert(mirror.id);
   }
-  gathering->all_are_asked();
+  const LinkControl::Update forget = [&](Link& stored) {
+    std::erase_if(stored.mirrors, [&](const auto& each) { return gone.contains(each.second.id); });
+  };
+  co_return co_await control_.update(forget);
 }
 
 }  // namespace quokka::links

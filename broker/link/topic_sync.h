@@ -17,35 +17,18 @@ class TopicSync {
  public:
   explicit TopicSync(LinkControl& control) : control_(control) {}
 
-  void run(Function<void(Status)> done);
+  Async<Status> run();
   // It needs no source. A mirror that was deleted is copied again if its source still matches.
-  void forget_deleted_topics();
-  // The matching topics that the last run could not mirror.
-  const std::vector<std::string>& clashes() const { return clashes_; }
+  Async<Status> forget_deleted_topics();
 
  private:
-  void find_topics();
-  void add_mirrors(const std::set<std::string>& echoes);
-  void create_topics();
-  void create_topic_of(const std::string& topic, const Mirror& mirror, const SourceConfigs& configs,
-                       Function<void(Result<TopicId>)> done);
-  void add_partitions_of_source();
-  void grow(const std::string& topic, int32_t count, Function<void(Status)> done);
-  // The run goes on, and fails in the end.
-  void note(const Status& status);
-  void finish(const Status& status);
+  Async<Result<std::vector<LinkReport>>> read_their_links();
+  Async<Status> add_mirrors(const SourceCluster& source);
+  Async<Status> create_topics(const SourceCluster& source);
+  Async<Status> add_partitions_of(const SourceCluster& source);
 
   LinkControl& control_;
-  std::vector<std::string> clashes_;
-  bool is_forgetting_ = false;
-
-  // These belong to the run in progress.
-  Function<void(Status)> done_;
-  SourceCluster source_;
-  Status status_;
+  MonoTime denied_until_;  // The source would log every denied request for its links.
 };
-
-// A mirror gets default.replication.factor, but at least the source's factor up to three.
-int16_t mirror_replication_factor(const SourceTopic& source, NodeContext& context);
 
 }  // namespace quokka::links

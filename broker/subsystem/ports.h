@@ -94,6 +94,8 @@ struct NodePorts {
   // On a pool thread. Returns the streams of one of `loops`, or of the coordination loop, to the source cluster of a link. `security` has the
   // configs of a Kafka client.
   std::function<Result<std::unique_ptr<Streams>>(Loop& loop, const Properties& security)> open_source_streams = nullptr;
+  // The value of queued.max.request.bytes that is in effect. The responses of links may use half as much.
+  int64_t request_memory_bytes = int64_t{1} << 30;
 };
 
 }  // namespace quokka

@@ -11,7 +11,19 @@
 
 namespace quokka::links {
 
-enum class LinkAction { create, alter, pause, resume, promote, failover, reverse, remove };
+enum class LinkAction {
+  create,
+  alter,
+  pause,
+  resume,
+  promote,
+  failover,
+  reverse,
+  remove,
+  revert,
+  fence,
+  unfence
+};
 
 // The options that create, alter and reverse set. The others keep their value.
 struct LinkChanges {
@@ -32,12 +44,14 @@ struct LinkCommand {
   std::string name{};
   bool is_executed = false;  // false: the report has only the plan
   bool is_repeated = false;
-  // For pause, resume, promote, failover and reverse: names or regular expressions of topics in
+  // For all but create, alter and remove: names or regular expressions of topics in
   // this cluster. Empty selects the whole link.
   std::vector<std::string> selected_topics{};
   // For resume: records that the source lacks may be set aside, and missing ones skipped.
   bool accepts_differences = false;
   LinkChanges changes{};
+  bool adopts = false;     // For create and alter: existing topics are compared and continued.
+  int64_t timeout_ms = 0;  // The controller begins no change after this time, unless it is 0.
 };
 
 struct LinkQuery {
@@ -50,12 +64,31 @@ struct LinkQuery {
   Detail detail = Detail::topics;
 };
 
+// Why a failover would not bring a topic over as it is now.
+enum class Risk { none, unknown, lag, paused, stalled, stopped, unready, incomplete, promoted };
+
+struct Protection {
+  Risk risk = Risk::unknown;
+  // The mirror has committed all that was written up to this long ago. -1 means that no such
+  // moment is proved.
+  int64_t age_ms = -1;
+  std::string reason{};  // of the risk
+};
+
+// Something beside the mirrors that would make a failover incomplete.
+struct LinkGap {
+  std::string kind{};   // as in `quokka explain`
+  std::string topic{};  // if it concerns one
+  std::string cause{}, advice{};
+};
+
 struct MirrorReport {
   std::string topic{}, source_topic{};
   Uuid id{};
   TopicId topic_id{}, source_topic_id{};
-  // creating, reversing, mirroring, paused, stalled, stopped, promoting or promoted. A stalled
-  // mirror retries by itself, and a stopped one waits for the operator or for the source's repair.
+  // creating, adopting, reversing, mirroring, paused, stalled, stopped, promoting or promoted. A
+  // stalled mirror retries by itself, and a stopped one waits for the operator or for the source's
+  // repair.
   std::string state{};
   int32_t partition_count = 0;
   int64_t lag_records = -1;  // the sum over the partitions, or -1 if it is unknown
@@ -65,6 +98,9 @@ struct MirrorReport {
   // Of a promoted mirror: for each partition, the offset after its last mirrored record.
   std::vector<int64_t> end_offsets{};
   std::optional<Promotion> promotion{};
+  Protection protection{};
+  Uuid reversed_id{};
+  std::vector<std::string> origins{};
 };
 
 // One of the controller's periodic tasks.
@@ -85,6 +121,10 @@ struct LinkReport {
   std::vector<MirrorReport> mirrors{};
   std::vector<SyncReport> syncs{};
   std::vector<std::string> warnings{};  // such as a matching topic that cannot be mirrored
+  bool is_protected = false;            // It has mirrors, none has a risk, and there is no gap.
+  std::vector<LinkGap> gaps{};
+  std::vector<std::string> moved_groups{};  // that keep the offsets which they have committed here
+  std::vector<std::string> fenced_topics{};
 };
 
 struct LinksReport {

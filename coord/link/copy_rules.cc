@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "coord/link/topic_selection.h"
+#include "protocol/base/guard.h"
 
 namespace quokka::links {
 namespace {
@@ -71,18 +72,59 @@ void add_topic_acls(const Link& link, const LinkedAcl& acl, std::set<LinkedAcl>&
 
 std::span<const std::string_view> copied_config_keys() { return kCopiedKeys; }
 
-Properties with_source_configs(Properties local, const SourceConfigs& source,
-                               bool keeps_retention) {
+std::vector<std::string> translate_configs(SourceConfigs& configs,
+                                           const std::function<bool(const Properties&)>& is_valid) {
+  const std::string century_ms = "3153600000000";
+  Properties all;
+  for (const auto& [key, config] : configs) all[key] = config.value;
+  const bool has_invalid = !is_valid(all);
+  std::vector<std::string> dropped;
+  for (const auto& [key, value] : all) {
+    if (!has_invalid || is_valid({{key, value}})) continue;
+    if (key == "delete.retention.ms") {
+      configs[key] = {century_ms};
+    } else {
+      configs.erase(key);
+      if (!key.starts_with("retention.")) dropped.push_back(key + "=" + value);
+    }
+  }
+  // The mirror still follows the source's log start offset.
+  if (!configs.contains("cleanup.policy") || configs["cleanup.policy"].value.empty()) {
+    configs["cleanup.policy"] = {"delete"};
+    configs["retention.ms"] = configs["retention.bytes"] = {"-1"};
+  }
+  for (const char* key : {"retention.ms", "retention.bytes"})
+    configs.try_emplace(key, SourceConfig{"-1"});
+  return dropped;
+}
+
+Properties with_source_configs(Properties local, const SourceConfigs& source, bool keeps_retention,
+                               const Properties& defaults) {
   for (size_t i = keeps_retention ? kRetentionKeys : 0; i < std::size(kCopiedKeys); ++i) {
     const std::string key(kCopiedKeys[i]);
     const auto found = source.find(key);
     if (found == source.end()) continue;
-    if (found->second.is_default && i >= kAlwaysCopiedKeys)
+    const auto has_value = [&](const Properties& configs) {
+      return configs.contains(key) && configs.at(key) == found->second.value;
+    };
+    if ((found->second.is_default && i >= kAlwaysCopiedKeys) ||
+        (has_value(defaults) && !has_value(local)))
       local.erase(key);
     else
       local[key] = found->second.value;
   }
   return local;
+}
+
+Properties group_configs_to_copy(const SourceConfigs& source, const LinkOptions& options) {
+  Properties configs;
+  for (const auto& [key, config] : source) {
+    const std::string& value = config.value;
+    const bool is_topic = key == "errors.deadletterqueue.topic.name" && !value.empty() &&
+                          value.starts_with(options.source_prefix);
+    configs[key] = is_topic ? options.prefix + value.substr(options.source_prefix.size()) : value;
+  }
+  return configs;
 }
 
 Result<std::set<LinkedAcl>> acls_to_copy(const Link& link, const std::vector<LinkedAcl>& source) {
@@ -111,11 +153,41 @@ bool is_released(const Link& link, const LinkedAcl& acl) {
   return found != link.mirrors.end() && found->second.state >= MirrorState::promoting;
 }
 
-bool may_overwrite(const LocalOffset& local, bool has_had_members, const CopiedOffset& copied,
-                   const Mirror& mirror) {
-  if (!has_had_members || local.committed_at_ms < mirror.since_ms) return true;
-  if (local.offset == copied.offset || local.offset == copied.previous) return true;
-  return !local.has_leader_epoch && local.offset < copied.offset;
+AclPlan plan_acls(const Link& link, const std::set<LinkedAcl>& wanted,
+                  const std::function<std::vector<AccessRule>(const ResourcePattern&)>& rules_of) {
+  AclPlan plan;
+  for (const LinkedAcl& acl : link.acls) {
+    if (is_released(link, acl)) continue;
+    plan.owned_during.insert(acl);
+    if (wanted.contains(acl))
+      plan.owned_after.insert(acl);
+    else
+      plan.changes[acl.resource].removed.push_back(acl.rule);
+  }
+  const ResourcePattern* resource = nullptr;
+  std::set<AccessRule> existing;
+  for (const LinkedAcl& acl : wanted) {
+    if (resource == nullptr || *resource != acl.resource) {
+      resource = &acl.resource;
+      const std::vector<AccessRule> rules = rules_of(acl.resource);
+      existing = {rules.begin(), rules.end()};
+    }
+    if (existing.contains(acl.rule)) continue;
+    plan.changes[acl.resource].added.push_back(acl.rule);
+    plan.owned_during.insert(acl);
+    plan.owned_after.insert(acl);
+  }
+  return plan;
+}
+
+bool may_overwrite(const LocalOffset& local, const CopiedOffset& copied, const Link& link) {
+  const Mirror& mirror = link.mirrors.at(copied.topic);
+  if (local.offset < 0 || local.is_copied || !guard_on("L21")) return true;
+  if (local.committed_at_ms < mirror.since_ms && !mirror.is_adopted) return true;
+  // Release 0.4.0 copied offsets without a mark and without a leader epoch.
+  const int64_t since_ms = link.marks_offsets_since_ms;
+  return (since_ms == 0 || local.committed_at_ms < since_ms) && !local.has_leader_epoch &&
+         (local.offset <= copied.offset || local.offset == copied.previous);
 }
 
 }  // namespace quokka::links

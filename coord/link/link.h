@@ -20,7 +20,7 @@ inline constexpr size_t kLinksMax = 64;
 
 enum class MirrorState {
   creating,   // The topic is created once all brokers reject writes to it.
-  reversing,  // The topic was the source before, and may have records that must be removed.
+  reversing,  // The topic was writable before, and may have records that the source lacks.
   mirroring,
   promoting,  // Fetching has ended. The topic takes writes once all partitions are sealed.
   promoted,
@@ -42,6 +42,7 @@ struct Promotion {
   int64_t aborted_count = 0;  // `aborted` lists only the first few
   std::vector<ForcedAbort> aborted{};
   int64_t at_ms = 0;
+  int64_t offsets_at_ms = -1;  // when the copied group offsets were read, or -1 if that is unknown
 
   bool operator==(const Promotion&) const = default;
 };
@@ -66,6 +67,12 @@ struct Mirror {
   // mirror is reversing, and once it is promoted.
   std::vector<int64_t> fork_offsets{};
   Promotion promotion{};
+  // For each partition, the source's leader epoch of the last copied batch, or -1. A new leader
+  // needs it if compaction has removed that batch.
+  std::vector<int32_t> source_epochs{};
+  std::vector<std::string> origins{};  // the clusters that the records pass before the source
+  bool is_adopted = false;   // The topic was an ordinary one, so all its records are compared.
+  bool is_reversed = false;  // After the promotion, the source has become a mirror of this topic.
 
   bool is_fetched() const {
     return state == MirrorState::reversing || state == MirrorState::mirroring;
@@ -115,6 +122,10 @@ struct Link {
   std::map<std::string, Mirror> mirrors{};  // by the topic's name in this cluster
   std::vector<LinkedAcl> acls{};            // that the link has created, and may delete
   int64_t revision = 0;                     // the znode's mzxid, which is not part of its data
+  // The topics that `fence` has made read-only. A link that has nothing else has no source.
+  std::map<std::string, TopicId> fenced{};
+  // Release 0.4.0 did not mark the offsets that it copied. This is 0 while a broker may run it.
+  int64_t marks_offsets_since_ms = 0;
 
   // See protocol/base/invariants.h. Many functions edit a link, so it is checked when it is stored.
   void check_invariants() const;

@@ -60,12 +60,7 @@ Result<Mirror> reversed(const MirrorReport& theirs, const ClusterView& view) {
                     "and perhaps created again. Choose only the other topics with --topic. Once no "
                     "topic {0} exists here, the reversed link copies it from its start.",
                     topic));
-  for (const PartitionView& partition : local->partitions)
-    if (partition.leader.value < 0 || !partition.offline_replicas.empty())
-      return invalid_request(fmt::format(
-          "Partition {}-{} has an offline replica, which may have records that must be saved. "
-          "Start its broker, or decommission it.",
-          topic, partition.index.value));
+  if (const Status online = check_replicas_are_online(*local); !online) return online.error();
   return Mirror{.reversed_id = theirs.id,
                 .topic_id = local->id,
                 .source_topic = theirs.topic,
@@ -75,13 +70,20 @@ Result<Mirror> reversed(const MirrorReport& theirs, const ClusterView& view) {
                 .fork_offsets = theirs.end_offsets};
 }
 
-// Returns false if the mirror has no stops.
-bool forget_stops(Mirror& mirror) {
-  if (mirror.stopped_partitions.empty()) return false;
+// Returns an id that Kafka would accept for a topic.
+Uuid draw_id(const DrawNumber& random) {
+  for (;;) {
+    const uint64_t high = random();
+    const Uuid id = Uuid::from_random(high, random());
+    if (!id.is_reserved() && !id.str().starts_with('-')) return id;
+  }
+}
+
+void forget_stops(Mirror& mirror) {
+  if (mirror.stopped_partitions.empty()) return;
   ++mirror.attempt;
   mirror.stopped_partitions.clear();
   mirror.stop_reason.clear();
-  return true;
 }
 
 }  // namespace
@@ -89,6 +91,54 @@ bool forget_stops(Mirror& mirror) {
 Status check_link_name(const std::string& link_name) {
   if (link_name.size() <= kLinkNameBytesMax && is_valid_topic_name(link_name)) return {};
   return invalid_request("--name must have 1 to 64 letters, digits, '.', '_' and '-'.");
+}
+
+Error no_such_link(const std::string& link_name) {
+  return invalid_request("This cluster has no link " + link_name +
+                         ". `quokka link status` lists its links. --bootstrap-server must name "
+                         "the destination cluster.");
+}
+
+void identify(Mirror& mirror, const DrawNumber& random, WallTime now) {
+  mirror.id = draw_id(random);
+  if (mirror.topic_id.is_zero()) mirror.topic_id = draw_id(random);
+  mirror.since_ms = now.ms;
+}
+
+Status check_replicas_are_online(const TopicView& topic) {
+  for (const PartitionView& partition : topic.partitions)
+    if (partition.leader.value < 0 || !partition.offline_replicas.empty())
+      return invalid_request(fmt::format(
+          "Partition {}-{} has an offline replica, which may have records that must be saved. "
+          "Start its broker, or decommission it.",
+          topic.name, partition.index.value));
+  return {};
+}
+
+Result<std::vector<std::string>> change_fence(Link& link, const LinkCommand& command,
+                                              const ClusterView& view, const LinkTable& links) {
+  const bool fences = command.action == LinkAction::fence;
+  if (fences && command.selected_topics.empty())
+    return invalid_request("`fence` needs --topic. To fence all topics, write --topic '.*'.");
+  if (const auto valid = NamePatterns::compile(command.selected_topics, "--topic"); !valid)
+    return valid.error();
+  std::erase_if(link.fenced, [&](const auto& each) { return view.topic(each.second) == nullptr; });
+  Link candidates;
+  view.for_each_topic([&](const TopicView& topic) {
+    if (!is_cluster_topic(topic.name) && !topic.id.is_zero() &&
+        (!fences || !mirroring_link(links, topic.name)))
+      candidates.mirrors[topic.name].topic_id = topic.id;
+  });
+  Result<std::vector<std::string>> topics = select_mirrors(candidates, command.selected_topics);
+  if (!topics)
+    return invalid_request(
+        "Each --topic must match a topic of this cluster that is not a mirror. For `fence` and "
+        "`unfence`, --bootstrap-server names the source.");
+  if (!fences)
+    std::erase_if(*topics, [&](const std::string& topic) { return link.fenced.erase(topic) == 0; });
+  for (const std::string& topic : *topics)
+    if (fences) link.fenced[topic] = candidates.mirrors[topic].topic_id;
+  return topics;
 }
 
 Status change_options(LinkOptions& options, const LinkChanges& changes) {
@@ -147,14 +197,11 @@ Status resume_mirrors(Link& link, const std::vector<std::string>& topics, bool i
   return {};
 }
 
-bool resume_reversals(Link& link, const std::vector<std::string>& topics) {
-  bool is_changed = false;
-  for (const std::string& topic : topics) {
-    const auto found = link.mirrors.find(topic);
-    if (found != link.mirrors.end() && found->second.state == MirrorState::reversing)
-      is_changed = forget_stops(found->second) || is_changed;
-  }
-  return is_changed;
+void resume_reversals(Link& link, const std::vector<std::string>& topics) {
+  for (const std::string& topic : topics)
+    if (Mirror& mirror = link.mirrors.at(topic);
+        mirror.state == MirrorState::reversing && !mirror.is_adopted)
+      forget_stops(mirror);
 }
 
 Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& forward,
@@ -171,7 +218,7 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
   if (std::ranges::count(forward.mirrors, "promoted", &MirrorReport::state) == 0)
     return invalid_request(fmt::format(
         "Link {} of the other cluster has promoted none of this cluster's topics. Run `quokka link "
-        "promote` or `failover` there first.",
+        "promote` there first.",
         link.name));
   Result<std::vector<std::string>> topics = select_mirrors(candidates, selectors);
   if (!topics) return topics;

@@ -1,6 +1,7 @@
 // The changes that an operator's commands make to a stored link. PURE.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,19 @@
 namespace quokka::links {
 
 Status check_link_name(const std::string& link_name);
+Error no_such_link(const std::string& link_name);
+
+using DrawNumber = std::function<uint64_t()>;
+
+// Gives a new mirror its id and its time, and a topic id unless its topic exists.
+void identify(Mirror& mirror, const DrawNumber& random, WallTime now);
+
+// Fails if the topic has a replica that could come back with records of its own.
+Status check_replicas_are_online(const TopicView& topic);
+
+// Performs `fence` or `unfence`, and returns the topics that it concerns.
+Result<std::vector<std::string>> change_fence(Link& link, const LinkCommand& command,
+                                              const ClusterView& view, const LinkTable& links);
 
 // Sets the options in `changes`, and checks all of them. It does not touch the security configs.
 Status change_options(LinkOptions& options, const LinkChanges& changes);
@@ -20,8 +34,8 @@ std::vector<std::string> describe_changes(const LinkOptions& before, const LinkO
 void pause_mirrors(Link& link, const std::vector<std::string>& topics, bool is_whole_link);
 // Also forgets the stops of these mirrors, so that their leaders compare the logs again.
 Status resume_mirrors(Link& link, const std::vector<std::string>& topics, bool is_whole_link);
-// Forgets the stops of those mirrors that are reversing. Returns false if they had none.
-bool resume_reversals(Link& link, const std::vector<std::string>& topics);
+// Forgets the stops of those mirrors that are reversing.
+void resume_reversals(Link& link, const std::vector<std::string>& topics);
 
 // Makes the topics of this cluster mirrors again that `forward`, a link of the other cluster, has
 // promoted. `selectors` are as in LinkCommand. Returns the names of all selected topics, including

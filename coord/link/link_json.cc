@@ -26,7 +26,12 @@ constexpr auto names_of(MirrorState) {
 constexpr auto names_of(LinkState) { return names("active", "paused", "ended", "deleting"); }
 constexpr auto names_of(LinkQuery::Detail) { return names("stored", "topics", "partitions"); }
 constexpr auto names_of(LinkAction) {
-  return names("create", "alter", "pause", "resume", "promote", "failover", "reverse", "delete");
+  return names("create", "alter", "pause", "resume", "promote", "failover", "reverse", "delete",
+               "revert", "fence", "unfence");
+}
+constexpr auto names_of(Risk) {
+  return names("none", "unknown", "lag", "paused", "stalled", "stopped", "unready", "incomplete",
+               "promoted");
 }
 constexpr auto names_of(PartitionPhase) {
   return names("checking", "copying", "idle", "stalled", "detached", "stopped", "sealing",
@@ -39,11 +44,12 @@ constexpr auto names_of(PartitionPhase) {
   void fields([[maybe_unused]] const Struct& initial, auto& value, auto& f) { __VA_ARGS__; }
 FIELDS(ForcedAbort, FIELD(partition), FIELD(producer_id), FIELD(first_offset))
 FIELDS(Promotion, FIELD(is_failover), FIELD(lag_records), FIELD(lag_at_ms), FIELD(aborted_count),
-       FIELD(aborted), FIELD(at_ms))
+       FIELD(aborted), FIELD(at_ms), FIELD(offsets_at_ms))
 FIELDS(Mirror, FIELD(id), FIELD(reversed_id), FIELD(topic_id), FIELD(source_topic),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(is_paused),
        FIELD(since_ms), FIELD(attempt), FIELD(stopped_partitions), FIELD(stop_reason),
-       FIELD(fork_offsets), FIELD(promotion))
+       FIELD(fork_offsets), FIELD(promotion), FIELD(source_epochs), FIELD(origins),
+       FIELD(is_adopted), FIELD(is_reversed))
 FIELDS(LinkOptions, FIELD(source_servers), FIELD(topics), FIELD(excluded_topics), FIELD(groups),
        FIELD(prefix), FIELD(source_prefix), FIELD(copies_offsets), FIELD(copies_acls),
        FIELD(follows_deletions), FIELD(throttle), FIELD(connections), FIELD(sync_interval_ms))
@@ -51,36 +57,44 @@ FIELDS(ResourcePattern, FIELD(type), FIELD(kind), RAW_FIELD(name))
 FIELDS(AccessRule, RAW_FIELD(principal), RAW_FIELD(host), FIELD(operation), FIELD(permission))
 FIELDS(LinkedAcl, FIELD(resource), FIELD(rule))
 FIELDS(Link, FIELD(name), FIELD(state), FIELD(options), FIELD(source_cluster_id), FIELD(security),
-       FIELD(mirrors), FIELD(acls))
+       FIELD(mirrors), FIELD(acls), FIELD(fenced), FIELD(marks_offsets_since_ms))
 FIELDS(LinkChanges, FIELD(source_servers), FIELD(security), FIELD(topics), FIELD(excluded_topics),
        FIELD(groups), FIELD(prefix), FIELD(copies_offsets), FIELD(copies_acls),
        FIELD(follows_deletions), FIELD(throttle), FIELD(connections), FIELD(sync_interval_ms))
 FIELDS(LinkCommand, FIELD(action), FIELD(name), FIELD(is_executed), FIELD(is_repeated),
-       FIELD(selected_topics), FIELD(accepts_differences), FIELD(changes))
+       FIELD(selected_topics), FIELD(accepts_differences), FIELD(changes), FIELD(adopts),
+       FIELD(timeout_ms))
 FIELDS(LinkQuery, FIELD(name), FIELD(detail))
-FIELDS(SealOrder, FIELD(mirror), FIELD(leader_epochs))
+FIELDS(SealOrder, FIELD(mirror), FIELD(leader_epochs), FIELD(uses_era))
 FIELDS(CopiedOffset, FIELD(topic), FIELD(partition), FIELD(offset), RAW_FIELD(metadata),
        FIELD(previous))
-FIELDS(CopiedGroup, RAW_FIELD(group), FIELD(offsets))
+FIELDS(CopiedGroup, RAW_FIELD(group), FIELD(offsets), FIELD(is_share))
 FIELDS(MirrorCut, FIELD(topic), FIELD(partition), FIELD(offset), FIELD(at_ms))
 FIELDS(OwnTail, FIELD(topic), FIELD(partition), FIELD(fork), FIELD(end))
 FIELDS(ActiveGroup, RAW_FIELD(group), FIELD(topics))
 FIELDS(TailSurvey, FIELD(tails), FIELD(groups), FIELD(lacks_groups))
 FIELDS(LinkOrders, FIELD(link), FIELD(revision), FIELD(wants_progress), FIELD(seals),
-       FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts), FIELD(forks))
+       FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts), FIELD(forks),
+       FIELD(forgets_lost_mirrors))
 FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
        FIELD(high_watermark), FIELD(source_end), FIELD(lag_records), FIELD(lag_ms),
-       FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted), FIELD(has_caught_up))
+       FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted), FIELD(has_caught_up),
+       FIELD(proof_age_ms), FIELD(source_epoch), FIELD(has_checked_followers),
+       FIELD(is_under_min_isr), FIELD(has_transactions))
 FIELDS(MirrorProgress, FIELD(mirror), FIELD(attempt), FIELD(partitions))
 FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kept_groups),
-       FIELD(failed_groups), FIELD(connection_error), FIELD(cuts), FIELD(survey))
+       FIELD(failed_groups), FIELD(connection_error), FIELD(cuts), FIELD(survey),
+       FIELD(overtaken_groups), FIELD(is_current))
+FIELDS(Protection, FIELD(risk), FIELD(age_ms), FIELD(reason))
+FIELDS(LinkGap, FIELD(kind), FIELD(topic), FIELD(cause), FIELD(advice))
 FIELDS(MirrorReport, FIELD(topic), FIELD(source_topic), FIELD(id), FIELD(topic_id),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(lag_records),
-       FIELD(lag_ms), FIELD(problem), FIELD(partitions), FIELD(end_offsets), FIELD(promotion))
+       FIELD(lag_ms), FIELD(problem), FIELD(partitions), FIELD(end_offsets), FIELD(promotion),
+       FIELD(protection), FIELD(reversed_id), FIELD(origins))
 FIELDS(SyncReport, FIELD(name), FIELD(age_ms), FIELD(error), FIELD(has_succeeded))
 FIELDS(LinkReport, FIELD(name), FIELD(state), FIELD(options), FIELD(source_cluster_id),
        FIELD(security), FIELD(lag_records), FIELD(lag_ms), FIELD(mirrors), FIELD(syncs),
-       FIELD(warnings))
+       FIELD(warnings), FIELD(is_protected), FIELD(gaps), FIELD(moved_groups), FIELD(fenced_topics))
 FIELDS(LinksReport, FIELD(links), FIELD(steps), FIELD(warnings), FIELD(selected_topics),
        FIELD(waits_for))
 #undef FIELDS

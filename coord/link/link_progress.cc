@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "coord/link/mirror_lag.h"
 #include "protocol/base/invariants.h"
 
 namespace quokka::links {
@@ -32,11 +33,22 @@ void store_stops(Mirror& mirror, const LinkProgress& progress) {
   mirror.stopped_partitions.assign(stopped.begin(), stopped.end());
 }
 
-// Once the source's producer boundary is committed, no in-sync replica has the old records.
+void store_source_epochs(Mirror& mirror, const LinkProgress& progress) {
+  for (int32_t index = 0; index < mirror.partition_count; ++index) {
+    const PartitionProgress* partition = progress.find(mirror, index);
+    if (partition == nullptr || partition->phase != PartitionPhase::copying ||
+        (partition->source_epoch < 0 && mirror.source_epochs.empty()))
+      continue;
+    mirror.source_epochs.resize(static_cast<size_t>(mirror.partition_count), -1);
+    mirror.source_epochs[static_cast<size_t>(index)] = partition->source_epoch;
+  }
+}
+
+// Returns true if no in-sync replica still has records of its own.
 bool has_passed_fork(const Mirror& mirror, const PartitionProgress& partition) {
   const auto index = static_cast<size_t>(partition.partition);
   return partition.phase == PartitionPhase::copying &&
-         (index >= mirror.fork_offsets.size() ||
+         (index >= mirror.fork_offsets.size() || partition.has_checked_followers ||
           partition.high_watermark > mirror.fork_offsets[index]);
 }
 
@@ -77,12 +89,32 @@ std::string why_not_promoted(const std::string& topic, const Mirror& mirror,
 void LinkProgress::add(BrokerId broker, const OrderResults& results) {
   const CheckedEvent event(*this);
   revisions_[broker] = results.revision;
+  has_older_broker_ = has_older_broker_ || !results.is_current;
   cuts_.insert(cuts_.end(), results.cuts.begin(), results.cuts.end());
   promoted_.insert(results.promoted.begin(), results.promoted.end());
   for (const MirrorProgress& mirror : results.mirrors) {
     for (const PartitionProgress& partition : mirror.partitions) {
       PartitionProgress& known = partitions_[{mirror.mirror, mirror.attempt}][partition.partition];
       if (partition.leader_epoch >= known.leader_epoch) known = partition;
+      // Release 0.4.0 reports no proof, and rounds a short silence of the source down to no lag.
+      if (!results.is_current && known.proof_age_ms < 0 && known.has_caught_up &&
+          known.phase == PartitionPhase::copying)
+        known.proof_age_ms = known.lag_ms + MirrorLag::kSilenceMax.to_millis();
+    }
+  }
+}
+
+void LinkProgress::check_seals(const Link& link, const ClusterView& view) {
+  const auto knows = [&](BrokerId broker) { return has_revision(broker, link.revision); };
+  for (const auto& [topic, mirror] : link.mirrors) {
+    if (mirror.state != MirrorState::promoting) continue;
+    for (auto& [index, reported] : partitions_[{mirror.id, mirror.attempt}]) {
+      const PartitionView* partition = view.partition(topic, PartitionIndex(index));
+      const bool is_known = partition != nullptr &&
+                            partition->leader_epoch.value == reported.leader_epoch &&
+                            std::ranges::all_of(partition->isr, knows);
+      if (reported.phase == PartitionPhase::sealed && !is_known)
+        reported.phase = PartitionPhase::sealing;
     }
   }
 }
@@ -100,7 +132,8 @@ void LinkProgress::inherit(const LinkProgress& earlier, const Link& link, Durati
 
 void LinkProgress::inherit_partition(const MirrorKey& key, PartitionProgress then, Duration age) {
   then.silent_ms += age.to_millis();
-  then.lag_ms += age.to_millis();
+  if (then.lag_ms >= 0) then.lag_ms += age.to_millis();
+  if (then.proof_age_ms >= 0) then.proof_age_ms += age.to_millis();
   std::map<int32_t, PartitionProgress>& reported = partitions_[key];
   const auto found = reported.find(then.partition);
   if (found == reported.end()) {
@@ -109,6 +142,10 @@ void LinkProgress::inherit_partition(const MirrorKey& key, PartitionProgress the
   }
   PartitionProgress& now = found->second;
   if (then.phase == PartitionPhase::sealed) now = then;
+  const bool differed =
+      then.phase == PartitionPhase::stopped || then.phase == PartitionPhase::detached;
+  if (now.proof_age_ms < 0 && now.high_watermark >= then.high_watermark && !differed)
+    now.proof_age_ms = then.proof_age_ms;
   if (now.source_end >= 0 || then.source_end < 0) return;
   now.source_end = then.source_end;
   now.lag_records = std::max<int64_t>(0, then.source_end - now.high_watermark);
@@ -138,7 +175,10 @@ void advance_mirrors(Link& link, const LinkProgress& progress) {
       mirror.fork_offsets.clear();
       mirror.promotion.is_failover = true;
     }
-    if (mirror.is_fetched()) store_stops(mirror, progress);
+    if (mirror.is_fetched()) {
+      store_stops(mirror, progress);
+      store_source_epochs(mirror, progress);
+    }
     const auto has_passed = [&of = mirror](const auto& each) { return has_passed_fork(of, each); };
     if (mirror.state == MirrorState::reversing && all_partitions(mirror, progress, has_passed)) {
       mirror.state = MirrorState::mirroring;
@@ -151,7 +191,7 @@ void advance_mirrors(Link& link, const LinkProgress& progress) {
 }
 
 void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is_failover,
-                     const LinkProgress& progress, WallTime now) {
+                     const LinkProgress& progress, WallTime now, int64_t offsets_at_ms) {
   for (const std::string& topic : topics) {
     const auto found = link.mirrors.find(topic);
     if (found == link.mirrors.end() || found->second.state >= MirrorState::promoting) continue;
@@ -164,11 +204,17 @@ void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is
     int64_t lag = 0, silent_ms = 0;
     const bool is_known = all_partitions(mirror, progress, [&](const PartitionProgress& each) {
       lag += each.lag_records;
-      silent_ms = std::max(silent_ms, each.silent_ms);
-      return each.lag_records >= 0;
+      silent_ms =
+          std::max({silent_ms, each.silent_ms, each.lag_records == 0 ? each.proof_age_ms : 0});
+      // The offsets of logs that differ do not tell what is missing.
+      return each.lag_records >= 0 && each.phase != PartitionPhase::stopped &&
+             each.phase != PartitionPhase::detached;
     });
     mirror.promotion = {is_failover, is_known ? lag : -1, is_known ? now.ms - silent_ms : -1};
     mirror.promotion.at_ms = now.ms;
+    mirror.promotion.offsets_at_ms = offsets_at_ms;
+    mirror.source_epochs.clear();
+    mirror.origins.clear();
     mirror.state = MirrorState::promoting;
     mirror.is_paused = false;
     mirror.stopped_partitions.clear();

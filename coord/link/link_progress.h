@@ -18,6 +18,9 @@ class LinkProgress {
  public:
   void add(BrokerId broker, const OrderResults& results);
   void add_silent(BrokerId broker, std::string why) { silent_[broker] = std::move(why); }
+  // A replica that has not read of a promotion would copy more records if it became the leader.
+  // So a partition counts as sealed only if its whole ISR has the revision of `link`.
+  void check_seals(const Link& link, const ClusterView& view);
   // Keeps what a new leader cannot know: the last known lag, and an earlier producer boundary.
   void inherit(const LinkProgress& earlier, const Link& link, Duration age);
 
@@ -25,6 +28,9 @@ class LinkProgress {
   const PartitionProgress* find(const Mirror& mirror, int32_t partition) const;
   bool is_known_promoted(const Mirror& mirror) const { return promoted_.contains(mirror.id); }
   bool has_revision(BrokerId broker, int64_t revision) const;
+  bool has_reports() const { return !revisions_.empty(); }
+  // False if a broker that has responded runs release 0.4.0.
+  bool is_current() const { return has_reports() && !has_older_broker_; }
   const std::vector<MirrorCut>& cuts() const { return cuts_; }
   // The brokers that have not responded, with the reasons.
   const std::map<BrokerId, std::string>& silent() const { return silent_; }
@@ -44,14 +50,16 @@ class LinkProgress {
   std::map<BrokerId, std::string> silent_;
   std::set<Uuid> promoted_;
   std::vector<MirrorCut> cuts_;
+  bool has_older_broker_ = false;
 };
 
-// Stores stops, and ends the reversals and promotions whose partitions are all ready.
+// Stores stops and the source's epochs, and ends the reversals and promotions whose partitions are
+// all ready.
 void advance_mirrors(Link& link, const LinkProgress& progress);
 
 // Ends the fetching of these mirrors, and notes their last known lag.
 void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is_failover,
-                     const LinkProgress& progress, WallTime now);
+                     const LinkProgress& progress, WallTime now, int64_t offsets_at_ms = -1);
 
 // Returns what a promoting mirror waits for.
 std::string why_not_promoted(const std::string& topic, const Mirror& mirror,

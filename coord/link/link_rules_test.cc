@@ -1,11 +1,13 @@
 // Tests the rules by which a link selects topics, configs, ACLs and offsets, and is promoted.
 #include <gtest/gtest.h>
 
+#include "coord/link/command_rules.h"
 #include "coord/link/copy_rules.h"
 #include "coord/link/link_edits.h"
 #include "coord/link/link_report.h"
 #include "coord/link/mirror_lag.h"
 #include "coord/link/promotion_proof.h"
+#include "coord/link/setup_plan.h"
 #include "coord/link/topic_selection.h"
 
 namespace quokka::links::link_rules_test {
@@ -49,6 +51,17 @@ LinkProgress progress_of(PartitionProgress partition, int32_t attempt = 0, int64
   return progress;
 }
 
+const MonoTime kNow = MonoTime() + Duration::seconds(1000);
+
+LinkFacts facts_with(PartitionPhase phase, int64_t end = 9, int64_t proof_age_ms = 500) {
+  return {
+      .progress = progress_of(
+          {.phase = phase, .high_watermark = end, .lag_records = 0, .proof_age_ms = proof_age_ms}),
+      .polled_at = kNow,
+      .listed_at = kNow,
+      .source_partitions = {{"orders", 1}}};
+}
+
 template <class T>
 std::string message_of(const Result<T>& result) {
   return result ? "" : result.error().message;
@@ -57,12 +70,13 @@ std::string message_of(const Result<T>& result) {
 
 TEST(TopicSelection, LeavesOutInternalExcludedAndEchoedTopicsAndNamesClashes) {
   const Link link{.options = {.topics = {".*"}, .excluded_topics = {"tmp.*"}, .prefix = "east."}};
-  const SourceCluster source = source_with({"a", "__b", "tmp1", "west.c", "taken"});
+  const SourceCluster source = source_with(
+      {"a", "__b", "__amazon_msk_canary", "__consumer_offsets", "tmp1", "west.c", "taken"});
   const auto found = find_new_mirrors(link, source, {"west.c"}, *view_with("east_taken", {}), {});
-  ASSERT_EQ(found->mirrors.size(), 1U);
+  ASSERT_EQ(found->mirrors.size(), 2U);
   EXPECT_EQ(found->mirrors.at("east.a").source_topic, "a");
-  ASSERT_EQ(found->clashes.size(), 1U);
-  EXPECT_SAYS(found->clashes[0], "east_taken");
+  ASSERT_EQ(found->missing.size(), 1U);
+  EXPECT_SAYS(found->missing.at("taken"), "east_taken");
 }
 
 TEST(TopicSelection, ANameSelectsOnlyItsMirror) {
@@ -113,15 +127,147 @@ TEST(CopyRules, AWildcardAclOpensOnlyTheMirrors) {
                       on(ResourceType::topic, PatternKind::prefixed, "east.pay")}));
 }
 
-TEST(CopyRules, AGroupThatHasReadHereKeepsItsOffset) {
-  const Mirror mirror{.since_ms = 100};
-  const CopiedOffset rewind{.offset = 5, .previous = 8};
-  EXPECT_FALSE(may_overwrite({9, 200}, true, rewind, mirror));
-  EXPECT_FALSE(may_overwrite({3, 200, true}, true, rewind, mirror));
-  EXPECT_TRUE(may_overwrite({3, 200}, true, rewind, mirror)) << "after a controller change";
-  EXPECT_TRUE(may_overwrite({9, 200}, false, rewind, mirror));
-  EXPECT_TRUE(may_overwrite({8, 200}, true, rewind, mirror)) << "the link has written it";
-  EXPECT_TRUE(may_overwrite({9, 50}, true, rewind, mirror)) << "it is from before the reversal";
+TEST(CopyRules, ATopicThatWasHereGetsNoOverrideThatRepeatsADefault) {
+  const SourceConfigs source{
+      {"retention.ms", {"7"}}, {"retention.bytes", {"8"}}, {"segment.ms", {"9"}}};
+  const Properties defaults{{"retention.ms", "7"}, {"retention.bytes", "-1"}, {"segment.ms", "9"}};
+  EXPECT_EQ(with_source_configs({{"segment.ms", "9"}}, source, false, defaults),
+            (Properties{{"retention.bytes", "8"}, {"segment.ms", "9"}}));
+}
+
+TEST(CopyRules, AValueThatIsInvalidHereDeletesNothing) {
+  SourceConfigs source{{"cleanup.policy", {"compact"}},
+                       {"delete.retention.ms", {"x"}},
+                       {"retention.ms", {"x"}},
+                       {"segment.ms", {"x"}}};
+  const auto is_valid = [](const Properties& all) {
+    return std::ranges::none_of(all, [](const auto& each) { return each.second == "x"; });
+  };
+  EXPECT_EQ(translate_configs(source, is_valid), Names{"segment.ms=x"});
+  EXPECT_EQ(with_source_configs({}, source, false),
+            (Properties{{"cleanup.policy", "compact"},
+                        {"delete.retention.ms", "3153600000000"},
+                        {"retention.bytes", "-1"},
+                        {"retention.ms", "-1"}}));
+}
+
+TEST(CopyRules, L21ALinkReplacesOnlyItsOwnOffsets) {
+  Link link = link_of_orders();
+  link.mirrors["orders"].since_ms = 100;
+  link.marks_offsets_since_ms = 150;
+  const CopiedOffset copied{.topic = "orders", .offset = 5};
+  for (const int64_t offset : {3, 9}) {
+    EXPECT_FALSE(may_overwrite({offset, 200}, copied, link));
+    EXPECT_TRUE(may_overwrite({offset, 200, false, true}, copied, link));
+    EXPECT_TRUE(may_overwrite({offset, 50}, copied, link)) << "it is from before the reversal";
+    EXPECT_EQ(may_overwrite({offset, 120}, copied, link), offset == 3)
+        << "0.4.0 may have copied it";
+  }
+}
+
+TEST(OffsetLedger, ALaggingMirrorHoldsBackOnlyItsStreamsApplication) {
+  Link link = link_of_orders();
+  const TopicPartition changelog{"shop-sums-changelog", PartitionIndex(0)};
+  link.mirrors[changelog.topic] = {.id = {5, 5},
+                                   .source_topic = changelog.topic,
+                                   .state = MirrorState::mirroring,
+                                   .partition_count = 1};
+  OffsetLedger ledger;
+  const auto round = [&](int64_t offset, int64_t changelog_end, int64_t mirrored) {
+    const SourceGroup group{.offsets = {{kOrders0, {offset, ""}}}};
+    ledger.begin(std::make_shared<Link>(link), source_with({"orders", changelog.topic}),
+                 {{"billing", group}, {"shop", group}}, true);
+    LinkProgress progress = facts_with(PartitionPhase::copying).progress;
+    progress.add(
+        BrokerId(2),
+        {0,
+         {{{5, 5},
+           0,
+           {{.phase = PartitionPhase::copying, .high_watermark = mirrored, .lag_ms = 9000}}}}});
+    const SourceOffsets ends{{kOrders0, Offset(9)}, {changelog, Offset(changelog_end)}};
+    EXPECT_FALSE(ledger.awaits(ends, progress));
+    std::string planned;
+    for (const CopiedGroup& each : ledger.plan(ends, progress, false))
+      planned += each.group + std::to_string(each.offsets.at(0).offset);
+    return planned;
+  };
+  EXPECT_EQ(round(1, 100, 0), "billing1");
+  EXPECT_EQ(round(2, 200, 99), "billing2");
+  EXPECT_EQ(round(3, 300, 100), "billing3shop1");
+  EXPECT_EQ(round(12, 300, 300), "billing9shop9");
+}
+
+TEST(Protection, NeedsARecentProofOfEveryPartitionThatTheSourceHas) {
+  const auto verdict = [](const LinkFacts& facts, int64_t seconds_later = 0) {
+    const Protection found =
+        protection_of(link_of_orders(), "orders", facts, kNow + Duration::seconds(seconds_later));
+    return std::tuple(found.risk, found.age_ms);
+  };
+  LinkFacts facts = facts_with(PartitionPhase::copying);
+  EXPECT_EQ(verdict(facts), std::tuple(Risk::none, 500));
+  EXPECT_EQ(verdict(facts, 60), std::tuple(Risk::lag, 60'500));
+  EXPECT_EQ(verdict(facts_with(PartitionPhase::copying, 9, -1)), std::tuple(Risk::lag, -1));
+  EXPECT_EQ(verdict(facts_with(PartitionPhase::stalled)), std::tuple(Risk::stalled, 500));
+  EXPECT_EQ(verdict(facts_with(PartitionPhase::detached)), std::tuple(Risk::stopped, -1));
+  EXPECT_EQ(verdict({}), std::tuple(Risk::stalled, -1));
+  facts.source_partitions["orders"] = 2;
+  EXPECT_EQ(verdict(facts), std::tuple(Risk::incomplete, -1));
+}
+
+TEST(Protection, L20AMirrorOfAMirrorIsNoNewerThanThatOne) {
+  const Link link = link_of_orders();
+  const LinkReport theirs =
+      report_of(link, facts_with(PartitionPhase::stalled, 9, 20'000), {}, kNow, false);
+  LinkFacts facts = facts_with(PartitionPhase::copying);
+  const MonoTime asked = kNow - Duration::seconds(1);
+  note_upstream(facts, link, {theirs}, asked, asked);
+  const Protection found = protection_of(link, "orders", facts, kNow);
+  EXPECT_EQ(std::tuple(found.risk, found.age_ms), std::tuple(Risk::incomplete, 21'000));
+}
+
+TEST(Protection, AnUnknownLagIsNotZeroAndEveryGapIsAFinding) {
+  LinkFacts facts = facts_with(PartitionPhase::copying);
+  EXPECT_TRUE(report_of(link_of_orders(), facts, {}, kNow, false).is_protected);
+  EXPECT_EQ(report_of(link_of_orders(MirrorState::promoted), facts, {}, kNow, false).lag_records,
+            -1);
+  EXPECT_EQ(
+      report_of(link_of_orders(), facts_with(PartitionPhase::stalled), {}, kNow, false).lag_records,
+      -1);
+  facts.missing["other"] = "Why.";
+  facts.moved_groups["billing"].is_split = true;
+  facts.obstacles =
+      find_obstacles({"__transaction_state"}, ClusterView(), [](const auto&) { return 1; });
+  const LinkReport report = report_of(link_of_orders(), facts, {}, kNow, false);
+  EXPECT_FALSE(report.is_protected);
+  EXPECT_EQ(report.lag_records, -1);
+  Names kinds;
+  for (const Problem& each : problems_of(report, {})) kinds.push_back(each.kind);
+  EXPECT_EQ(kinds, (Names{"link-incomplete", "standby-not-ready", "link-offsets"}));
+}
+
+TEST(LinkChain, L19RecordsReturnToNoClusterThatTheyHavePassed) {
+  std::vector<LinkReport> theirs;
+  for (const char* source : {"a", "b", "c"}) {
+    Link link = link_of_orders();
+    link.source_cluster_id = source;
+    follow_chain(link, theirs, "next");
+    theirs = {stored_report_of(link)};
+  }
+  EXPECT_EQ(echoes_of(origins_of(theirs), "a").size(), 1U);
+  EXPECT_EQ(echoes_of(origins_of(theirs), "e").size(), 0U);
+}
+
+TEST(CommandRules, L22ACommandThatWouldDoNothingFails) {
+  Link link = link_of_orders(MirrorState::promoted);
+  link.source_cluster_id = "a";
+  EXPECT_SAYS(
+      message_of(plan_command(link, {LinkAction::resume}, {}, *view_with("orders", {2, 2}))),
+      "revert");
+  EXPECT_TRUE(check_can_promote(link, {"orders"}, {}).ok());
+  Link theirs = link_of_orders();
+  theirs.source_cluster_id = "b";
+  follow_chain(link, {stored_report_of(theirs)}, "b");
+  EXPECT_SAYS(message_of(check_can_promote(link, {"orders"}, {})), "not the standby");
 }
 
 TEST(MirrorLag, CountsFromTheLastStateThatTheMirrorHasAndGrowsInSilence) {
@@ -133,7 +279,7 @@ TEST(MirrorLag, CountsFromTheLastStateThatTheMirrorHasAndGrowsInSilence) {
     return std::pair(progress.lag_records, progress.lag_ms);
   };
   using Lag = std::pair<int64_t, int64_t>;
-  EXPECT_EQ(at(0), Lag(-1, 0));
+  EXPECT_EQ(at(0), Lag(-1, -1));
   lag.on_source_end(Offset(100), Offset(0), second(1));
   lag.on_source_end(Offset(200), Offset(50), second(2));
   EXPECT_EQ(at(2), Lag(150, 2000));
@@ -153,7 +299,7 @@ TEST(LinkProgress, AStopOfAnEarlierAttemptIsNotStoredAgain) {
   const LinkProgress stopped = progress_of({.phase = PartitionPhase::stopped, .problem = "Why."});
   advance_mirrors(link, stopped);
   EXPECT_EQ(link.mirrors["orders"].stop_reason, "Why.");
-  const Problems problems = problems_of(report_of(link, &stopped, false), {});
+  const Problems problems = problems_of(report_of(link, {stopped}, {}, kNow, false), {});
   ASSERT_EQ(problems.size(), 1U);
   EXPECT_EQ(problems[0].kind, "mirror-stopped");
   ASSERT_TRUE(resume_mirrors(link, {"orders"}, true).ok());
@@ -208,14 +354,13 @@ TEST(PromotionProof, NeedsAQuietSourceAndCommittedEqualEnds) {
   EXPECT_TRUE(check_source_is_quiet(source, source.log_ends).ok());
   EXPECT_SAYS(message_of(check_source_is_quiet(source, {{kOrders0, Offset(8)}})), "from offset 8");
   const auto missing = [&](PartitionPhase phase, int64_t end) {
-    return find_missing_records(link, {"orders"}, source,
-                                progress_of({.phase = phase, .high_watermark = end}));
+    return find_missing_records(link, {"orders"}, source, facts_with(phase, end), kNow);
   };
   EXPECT_EQ(*missing(PartitionPhase::copying, 9), "");
   EXPECT_SAYS(*missing(PartitionPhase::copying, 7), "lack 2 records");
   EXPECT_SAYS(*missing(PartitionPhase::checking, 9), "not been compared");
   EXPECT_FALSE(missing(PartitionPhase::stopped, 9).ok());
-  EXPECT_SAYS(*find_missing_records(link, {"orders"}, source, {}), "no leader");
+  EXPECT_SAYS(*find_missing_records(link, {"orders"}, source, {}, kNow), "no leader");
   source.stable_ends[kOrders0] = Offset(4);
   EXPECT_SAYS(message_of(check_source_is_quiet(source, {})), "open transaction");
 }
@@ -229,7 +374,7 @@ TEST(PromotionProof, ANewControllerFindsRecordsThatFollowedThePromotion) {
 }
 
 TEST(Reversal, NamesTheMatchingTopicsThatTheOtherClusterNeverGot) {
-  const LinkReport forward = report_of(link_of_orders(MirrorState::promoted), nullptr, false);
+  const LinkReport forward = stored_report_of(link_of_orders(MirrorState::promoted));
   EXPECT_EQ(topics_left_out(forward, *view_with("orders.late", {})), Names{"orders.late"});
   EXPECT_EQ(topics_left_out(forward, *view_with("orders", {})), Names());
   EXPECT_EQ(topics_left_out(forward, *view_with("payments", {})), Names());
@@ -249,7 +394,7 @@ TEST(Reversal, WaitsOnlyForTheGroupsThatATruncationMayConcern) {
 TEST(Reversal, NeedsTheVeryTopicThatWasMirroredAndHappensOnce) {
   Link theirs = link_of_orders(MirrorState::promoted);
   theirs.mirrors["orders"].fork_offsets = {7};
-  const LinkReport forward = report_of(theirs, nullptr, false);
+  const LinkReport forward = stored_report_of(theirs);
   Link ours{"east"};
   EXPECT_SAYS(message_of(reverse_mirrors(ours, forward, {}, *view_with("orders", {9, 9}))),
               "no longer has the topic");

@@ -5,16 +5,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/base/guard.h"
 #include "protocol/base/invariants.h"
 
 namespace quokka::links {
-namespace {
-
-constexpr const char* kUnreversed =
-    "The partition has records that its new source lacks. Run `quokka link reverse` again to set "
-    "them aside.";
-
-}  // namespace
 
 void MirrorCursor::go(Step step, Offset offset) {
   step_ = step;
@@ -47,20 +41,50 @@ void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset so
   source_end_ = source_end;
   low_ = std::max(log.start, source_start);
   if (fork_ && log.end <= std::max(*fork_, Offset(0))) fork_.reset();
-  if (!fork_) return check_end();
-  // The last batch proves nothing here. A producer may have sent it to both clusters, and it may
-  // have got the same offset in both. The source's batch at the fork is its producer boundary.
-  // If the fork is unknown, the last batch is the only evidence, and the source must still have it.
-  const Offset probed = fork_->value >= 0 ? *fork_ : Offset(log.end.value - 1);
-  if (probed < low_ || probed >= source_end)
-    return on_difference(probed, Step::detached, kUnreversed);
+  if (is_adopted_ && log.start == log.end) fork_.reset();
+  fork_ ? check_fork(*fork_) : check_end();
+}
+
+// The last record proves nothing here. A producer may have sent it to both clusters, and it may
+// have got the same offset in both. It is the only evidence if the fork is unknown.
+void MirrorCursor::check_fork(Offset fork) {
+  const Offset from = is_adopted_ ? std::max(fork, low_) : fork.value >= 0 ? fork : log_.end + -1;
+  window_ = {from, std::min(log_.end, source_end_)};
+  if (from < low_ || from >= window_.limit) return on_own_records(from);
   probe_ = Probe::fork;
-  go(Step::compare, probed);
+  go(Step::compare, from);
+}
+
+ComparedRange MirrorCursor::range() const {
+  const Offset own_from = is_adopted_ && log_.is_compacted ? log_.end + -1 : offset_;
+  // The source's replicas compact independently, so a new leader there may have more records.
+  return {offset_, window_.limit, log_.is_compacted ? log_.end : log_.compacted_end,
+          probe_ == Probe::fork ? own_from : log_.end};
+}
+
+void MirrorCursor::on_own_records(Offset from) {
+  if (is_adopted_)
+    return on_difference(
+        from, Step::stopped,
+        fmt::format("The adopted topic does not have the source's records from offset {} on.",
+                    from.value));
+  on_difference(from, Step::detached,
+                "The partition has records that its source lacks. Run `quokka link reverse` or "
+                "`revert` again to set them aside.");
+}
+
+void MirrorCursor::on_other_records(Offset from) {
+  on_difference(
+      from, Step::stopped,
+      fmt::format("The source has other records than the mirror at offset {}. It was truncated, "
+                  "as after an unclean leader election, or its topic was replaced.",
+                  from.value));
 }
 
 void MirrorCursor::check_end() {
   if (log_.end == Offset(0)) return begin_at_source_start();
   if (source_start_ > log_.end) {
+    if (log_.is_purged) return begin_at_source_start();
     if (!allows_differences_)
       return halt(Step::stopped,
                   fmt::format("The source deleted offsets {} to {} before they were copied.",
@@ -75,67 +99,82 @@ void MirrorCursor::check_end() {
         fmt::format("The source's log ends at offset {}, but the mirror's ends at {}. The source "
                     "has lost records, as after an unclean leader election.",
                     source_end_.value, log_.end.value));
-  if (low_ >= log_.end) return on_last_batch(BatchMatch::unknown, {});
-  probe_ = Probe::last_batch;
-  go(Step::compare, Offset(log_.end.value - 1));
+  look_back(Probe::last_record, log_.end, 1);
 }
 
 void MirrorCursor::begin_at_source_start() {
   source_epoch_ = LeaderEpoch();
-  rejection_ = Rejection::none;
+  on_accepted();
   const bool has_no_batch = source_start_ == source_end_ && source_start_ > log_.end;
   go(has_no_batch ? Step::fill : Step::copy, source_start_);
 }
 
-void MirrorCursor::on_compared(const std::optional<BatchPrint>& local,
-                               const std::optional<BatchPrint>& source) {
-  const CheckedEvent event(*this);
-  const BatchMatch verdict = local && source ? match(*local, *source) : BatchMatch::unknown;
-  if (probe_ == Probe::last_batch)
-    return on_last_batch(verdict, source ? source->leader_epoch : LeaderEpoch());
-  if (probe_ == Probe::fork) {
-    if (verdict != BatchMatch::same) return on_difference(offset_, Step::detached, kUnreversed);
-    fork_.reset();
-    return check_end();
-  }
-  if (verdict == BatchMatch::same && local && local->next <= high_)
-    common_ = low_ = local->next;
-  else
-    high_ = local ? std::min(local->base, offset_) : offset_;
-  search(low_ + (high_ - low_) / 2);
+void MirrorCursor::look_back(Probe probe, Offset limit, int64_t width) {
+  probe_ = probe;
+  window_ = {std::max(low_, limit + -width), limit};
+  if (window_.from < limit) return go(Step::compare, window_.from);
+  probe == Probe::search ? end_search() : on_end_checked();
 }
 
-void MirrorCursor::on_last_batch(BatchMatch verdict, LeaderEpoch source_epoch) {
-  const Rejection rejection = std::exchange(rejection_, Rejection::none);
-  if (verdict == BatchMatch::different ||
-      (verdict == BatchMatch::unknown && rejection == Rejection::diverging))
-    return on_difference(
-        log_.end, Step::stopped,
-        fmt::format("The source has other records than the mirror at offset {}. It was truncated, "
-                    "as after an unclean leader election, or its topic was replaced.",
-                    log_.end.value - 1));
+void MirrorCursor::on_compared(const Comparison& comparison) {
+  const CheckedEvent event(*this);
+  if (comparison.common_end.value >= 0) {
+    window_.common_end = comparison.common_end;
+    window_.common_epoch = comparison.source_epoch;
+  }
+  if (!comparison.is_different && comparison.next < window_.limit) {
+    // A long comparison continues here after an error.
+    if (probe_ == Probe::fork) fork_ = comparison.next;
+    return go(Step::compare, comparison.next);
+  }
+  if (probe_ == Probe::fork) {
+    if (comparison.next < log_.end) return on_own_records(comparison.next);
+    fork_.reset();
+    return on_end_checked();
+  }
+  if (probe_ == Probe::last_record && comparison.is_different && guard_on("L17 records"))
+    return on_other_records(comparison.next);
+  if (window_.common_end.value < 0)
+    return look_back(probe_, window_.from,
+                     4 * std::min<int64_t>(window_.limit - window_.from, INT64_MAX / 8));
+  probe_ == Probe::search ? end_search() : on_end_checked();
+}
+
+void MirrorCursor::on_end_checked() {
+  const bool is_equal = window_.common_end == log_.end, has_overlap = source_start_ < log_.end;
+  const bool is_refuted =
+      rejection_ == Rejection::diverging || (rejection_ == Rejection::unknown_epoch && has_overlap);
+  if (!is_equal && is_refuted) return on_other_records(log_.end + -1);
   // The source would reject the same epoch again.
-  if (rejection != Rejection::none)
+  if (rejection_ != Rejection::none && (is_equal || !has_overlap))
     source_epoch_ = LeaderEpoch();
-  else if (verdict == BatchMatch::same)
-    source_epoch_ = source_epoch;
+  else if (is_equal)
+    source_epoch_ = window_.common_epoch;
+  awaits_acceptance_ = !is_equal && source_epoch_.value >= 0;
+  if (!awaits_acceptance_) rejection_ = Rejection::none;
   go(Step::copy, log_.end);
 }
 
 void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reason) {
   if (!allows_differences_) return halt(otherwise, std::move(reason));
-  probe_ = Probe::search;
-  common_ = Offset(0);
-  high_ = std::min(limit, source_end_);
-  search(Offset(high_.value - 1));  // The logs usually agree up to the limit.
+  look_back(Probe::search, std::min({limit, source_end_, log_.end}), 1);
 }
 
-void MirrorCursor::search(Offset next_probe) {
-  if (low_ < high_) return go(Step::compare, next_probe);
-  differs_from_ = std::max(Offset(0), std::min(low_, high_));
+void MirrorCursor::end_search() {
+  // The records of a tiered log before its fork may be only in remote storage.
+  if (fork_ && !is_adopted_ && source_start_ <= *fork_ &&
+      *fork_ <= std::min(log_.start, source_end_))
+    window_.common_end = std::max(window_.common_end, *fork_);
+  const Offset common = std::max(window_.common_end, Offset(0));
+  differs_from_ = common > Offset(0) ? common : window_.limit;
   // The permission may have ended during the search.
   go(allows_differences_ ? Step::truncate : Step::ask_bounds,
-     log_.is_compacted && log_.is_outdated ? Offset(0) : common_);
+     log_.is_compacted && log_.is_outdated ? Offset(0) : common);
+}
+
+void MirrorCursor::on_accepted() {
+  awaits_acceptance_ = false;
+  rejection_ = Rejection::none;
 }
 
 void MirrorCursor::on_appended(Offset end, LeaderEpoch source_epoch) {
@@ -146,7 +185,10 @@ void MirrorCursor::on_appended(Offset end, LeaderEpoch source_epoch) {
 
 void MirrorCursor::on_rejected(bool is_diverging) {
   const CheckedEvent event(*this);
-  rejection_ = is_diverging ? Rejection::diverging : Rejection::out_of_range;
+  // If the offset is out of range again although the bounds include it, the epoch is the cause.
+  const Rejection by_range =
+      rejection_ == Rejection::none ? Rejection::out_of_range : Rejection::unknown_epoch;
+  rejection_ = is_diverging ? Rejection::diverging : by_range;
   check_again();
 }
 
@@ -166,9 +208,8 @@ void MirrorCursor::check_invariants() const {
       // Both logs have the offset.
       QUOKKA_CHECK_LE(std::max(log_.start, source_start_).value, offset_.value);
       QUOKKA_CHECK_LT(offset_.value, std::min(log_.end, source_end_).value);
-      QUOKKA_CHECK(
-          probe_ != Probe::search || (common_ <= low_ && low_ <= offset_ && offset_ < high_),
-          "the search has left its range");
+      QUOKKA_CHECK(window_.from <= offset_ && offset_ < window_.limit,
+                   "the comparison has left its window");
       break;
     case Step::fill:
     case Step::copy:
@@ -177,8 +218,9 @@ void MirrorCursor::check_invariants() const {
       break;
     case Step::truncate:
       QUOKKA_CHECK(allows_differences_, "records would be removed without an operator's command");
-      QUOKKA_CHECK(offset_ == Offset(0) || (offset_ == common_ && offset_ <= differs_from_),
-                   "records would stay that are not proven to equal the source's");
+      QUOKKA_CHECK(
+          offset_ == Offset(0) || (offset_ == window_.common_end && offset_ <= differs_from_),
+          "records would stay that are not proven to equal the source's");
       break;
     case Step::detached:
     case Step::stopped:

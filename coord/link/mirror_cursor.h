@@ -4,12 +4,12 @@
 #include <optional>
 #include <string>
 
-#include "coord/link/source_batches.h"
+#include "coord/link/log_comparison.h"
 #include "protocol/base/ids.h"
 
 namespace quokka::links {
 
-// A batch that both logs have proves that they agree up to its end, because each is a prefix of
+// A record that both logs have proves that they agree up to it, because each is a prefix of
 // the source's committed history. The cursor asks for that proof at first, and again after every
 // error or leader change in the source. It names the next step, and its owner reports the outcome.
 //
@@ -19,7 +19,7 @@ class MirrorCursor {
  public:
   enum class Step {
     ask_bounds,  // of the source's log, for on_bounds()
-    compare,     // the batches at offset(), for on_compared()
+    compare,     // the records of range(), for on_compared()
     fill,        // Make the log end at offset(), where the source's empty log starts.
     copy,        // from offset(), for on_appended()
     truncate,    // Set the records from offset() on aside. This ends the cursor.
@@ -32,12 +32,24 @@ class MirrorCursor {
     bool has_open_transactions = false;
     // It has lagged for so long that the source may have purged tombstones that it lacks.
     bool is_outdated = false;
+    Offset compacted_end{0};
+    // Only DeleteRecords removes the source's records, and the mirror would follow it.
+    bool is_purged = false;
+  };
+  struct History {
+    // From this offset on, a log that was writable may have records of its own. It is -1 if the
+    // place of the promotion is forgotten.
+    std::optional<Offset> fork{};
+    bool is_adopted = false;
+    LeaderEpoch source_epoch{};  // as an earlier leader has reported it
   };
 
-  // `fork` is the offset from which the log of a reversed mirror may have records of its own. It is
-  // -1 if the source has forgotten where it was promoted.
-  explicit MirrorCursor(std::optional<Offset> fork = std::nullopt) : fork_(fork) {}
+  explicit MirrorCursor(const History& history)
+      : fork_(history.fork), is_adopted_(history.is_adopted), source_epoch_(history.source_epoch) {}
 
+  ComparedRange range() const;
+  // False while only the source's response to source_epoch() can show that the logs agree.
+  bool is_proven() const { return step_ == Step::copy && !awaits_acceptance_; }
   Step step() const { return step_; }
   Offset offset() const { return offset_; }
   // The source's leader epoch of the last copied batch, for the Fetch request. It may be -1.
@@ -52,8 +64,9 @@ class MirrorCursor {
   // It has no effect on a stopped cursor.
   void check_again();
   void on_bounds(const LocalLog& log, Offset source_start, Offset source_end);
-  // Each argument is the first batch that ends above offset(), if its log has one.
-  void on_compared(const std::optional<BatchPrint>& local, const std::optional<BatchPrint>& source);
+  void on_compared(const Comparison& comparison);
+  // The source has responded to a fetch without an error.
+  void on_accepted();
   void on_appended(Offset end, LeaderEpoch source_epoch);
   // The source has rejected a fetch with a diverging epoch, or else with OFFSET_OUT_OF_RANGE.
   void on_rejected(bool is_diverging);
@@ -64,20 +77,25 @@ class MirrorCursor {
   void check_invariants() const;
 
  private:
-  enum class Probe { fork, last_batch, search };
-  enum class Rejection { none, out_of_range, diverging };
+  enum class Probe { fork, last_record, search };
+  enum class Rejection { none, out_of_range, unknown_epoch, diverging };
 
   void check_end();
   void begin_at_source_start();
-  void on_last_batch(BatchMatch verdict, LeaderEpoch source_epoch);
+  void check_fork(Offset fork);
+  void on_own_records(Offset from);
+  void on_other_records(Offset from);
+  void on_end_checked();
   // The logs agree at most below `limit`.
   void on_difference(Offset limit, Step otherwise, std::string reason);
-  void search(Offset next_probe);
+  // Compares the records before `limit`, in growing windows until it finds a common one.
+  void look_back(Probe probe, Offset limit, int64_t width);
+  void end_search();
   void go(Step step, Offset offset);
   void halt(Step step, std::string reason);
 
   std::optional<Offset> fork_;  // nullopt once the log is known to have nothing of its own
-  bool allows_differences_ = false;
+  bool is_adopted_ = false, allows_differences_ = false, awaits_acceptance_ = false;
   Step step_ = Step::ask_bounds;
   Offset offset_;
   LeaderEpoch source_epoch_;
@@ -88,9 +106,14 @@ class MirrorCursor {
   // These belong to the current check.
   LocalLog log_{};
   Offset source_start_, source_end_;
-  Probe probe_ = Probe::last_batch;
-  Offset low_, high_;  // The first difference is sought in [low_, high_].
-  Offset common_;      // the end of the last batch that both logs have, or 0
+  Probe probe_ = Probe::last_record;
+  struct Window {
+    Offset from, limit;
+    Offset common_end{};  // after the last record that both logs have, or -1
+    LeaderEpoch common_epoch{};
+  };
+  Offset low_;  // Both logs have the offsets from here on.
+  Window window_;
 };
 
 }  // namespace quokka::links

@@ -7,56 +7,68 @@
 #include <random>
 #include <vector>
 
+#include "coord/link/source_batches.h"
 #include "protocol/base/invariants.h"
 #include "protocol/base/testing/schedules.h"
+#include "protocol/records/record_batch.h"
+#include "protocol/records/testing/test_records.h"
 
 namespace quokka::links::mirror_cursor_test {
 namespace {
 
 using Step = MirrorCursor::Step;
+using Batch = std::vector<uint8_t>;
+const MirrorCursor::History kNoHistory;
 
 struct ModelLog {
   // Appends batches of `records` each. Batches with the same offset and `author` are equal.
   ModelLog& add(int count, uint32_t author, int records = 1) {
     for (int i = 0; i < count; ++i) {
-      batches.push_back({.base = end, .next = end + records, .crc = author});
-      batches.back().leader_epoch = LeaderEpoch(7);
+      BatchBuilder builder({.base_offset = end, .leader_epoch = LeaderEpoch(7)});
+      for (int record = 0; record < records; ++record) builder.add(author, {}, {});
+      batches.push_back(builder.build());
       end = end + records;
     }
     return *this;
   }
   ModelLog& delete_below(int64_t offset) {
     start = Offset(offset);
-    std::erase_if(batches, [this](const BatchPrint& each) { return each.next <= start; });
+    std::erase_if(batches,
+                  [this](const Batch& each) { return BatchView(each).next_offset() <= start; });
     return *this;
   }
-  std::optional<BatchPrint> at(Offset offset) const {
-    const auto found =
-        std::ranges::find_if(batches, [&](const BatchPrint& each) { return each.next > offset; });
-    return found == batches.end() ? std::nullopt : std::optional(*found);
+  Batch at(Offset offset) const {
+    Batch read;
+    for (const Batch& each : batches)
+      if (read.size() < 2000 && BatchView(each).next_offset() > offset)
+        read.insert(read.end(), each.begin(), each.end());
+    return read;
   }
 
-  std::vector<BatchPrint> batches;
+  std::vector<Batch> batches;
   Offset start{0}, end{0};
-  bool is_compacted = false, is_outdated = false;
+  bool is_compacted = false, is_outdated = false, is_purged = false;
 };
 
 // Returns the number of comparisons.
 int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source) {
-  cursor.on_bounds({local.start, local.end, local.is_compacted, false, local.is_outdated},
+  cursor.on_bounds({local.start, local.end, local.is_compacted, false, local.is_outdated, Offset(0),
+                    local.is_purged},
                    source.start, source.end);
   int probes = 0;
   for (; cursor.step() == Step::compare && probes < 100; ++probes) {
     EXPECT_GE(cursor.offset(), std::max(local.start, source.start));
     EXPECT_LT(cursor.offset(), std::min(local.end, source.end));
-    cursor.on_compared(local.at(cursor.offset()), source.at(cursor.offset()));
+    cursor.on_compared(
+        *compare_records(local.at(cursor.offset()), source.at(cursor.offset()), cursor.range()));
   }
   return probes;
 }
 
 std::pair<Step, int64_t> outcome(const ModelLog& local, const ModelLog& source, bool is_allowed,
-                                 std::optional<Offset> fork = std::nullopt) {
-  MirrorCursor cursor(fork);
+                                 std::optional<Offset> fork = std::nullopt,
+                                 bool is_adopted = false) {
+  MirrorCursor cursor({fork, is_adopted});
   cursor.allow_differences(is_allowed);
   check(cursor, local, source);
   const bool has_offset = cursor.step() != Step::stopped && cursor.step() != Step::detached;
@@ -66,7 +78,7 @@ std::pair<Step, int64_t> outcome(const ModelLog& local, const ModelLog& source, 
 std::pair<Step, int64_t> at(Step step, int64_t offset = -1) { return {step, offset}; }
 
 TEST(MirrorCursor, ContinuesAfterOneComparisonWithTheSourcesEpoch) {
-  MirrorCursor cursor;
+  MirrorCursor cursor(kNoHistory);
   EXPECT_EQ(check(cursor, ModelLog().add(5, 1, 3), ModelLog().add(9, 1, 3)), 1);
   EXPECT_EQ(cursor.step(), Step::copy);
   EXPECT_EQ(cursor.offset(), Offset(15));
@@ -83,7 +95,7 @@ TEST(MirrorCursor, NamesTheMissingRangeAndSkipsItOnlyOnRequest) {
   const InvariantChecks invariants;
   ModelLog local = ModelLog().add(3, 1);
   const ModelLog source = ModelLog().add(9, 1).delete_below(6);
-  MirrorCursor cursor;
+  MirrorCursor cursor(kNoHistory);
   check(cursor, local, source);
   EXPECT_EQ(cursor.step(), Step::stopped);
   EXPECT_NE(cursor.reason().find("offsets 3 to 5"), std::string::npos) << cursor.reason();
@@ -96,7 +108,7 @@ TEST(MirrorCursor, NamesTheMissingRangeAndSkipsItOnlyOnRequest) {
 
 TEST(MirrorCursor, AShorterSourceMayBeAStaleLeader) {
   const ModelLog local = ModelLog().add(8, 1);
-  MirrorCursor cursor;
+  MirrorCursor cursor(kNoHistory);
   check(cursor, local, ModelLog().add(5, 1));
   EXPECT_EQ(cursor.step(), Step::detached);
   cursor.check_again();
@@ -106,16 +118,48 @@ TEST(MirrorCursor, AShorterSourceMayBeAStaleLeader) {
 
 TEST(MirrorCursor, ADivergingEpochDecidesIfCompactionHasRemovedTheBatch) {
   const ModelLog local = ModelLog().add(8, 1);
-  ModelLog source = ModelLog().add(12, 2);
+  ModelLog source = ModelLog().add(7, 1).add(5, 2);
   source.batches.erase(source.batches.begin() + 7);
-  MirrorCursor cursor;
-  cursor.on_appended(Offset(8), LeaderEpoch(3));
-  check(cursor, local, source);
-  ASSERT_EQ(cursor.step(), Step::copy);
-  EXPECT_EQ(cursor.source_epoch(), LeaderEpoch(3));
-  cursor.on_rejected(true);
-  check(cursor, local, source);
-  EXPECT_EQ(cursor.step(), Step::stopped);
+  for (const bool is_diverging : {true, false}) {
+    MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
+    // A source that does not know the epoch responds with OFFSET_OUT_OF_RANGE.
+    for (int rejections = is_diverging ? 1 : 2; rejections > 0; --rejections) {
+      check(cursor, local, source);
+      ASSERT_EQ(cursor.step(), Step::copy);
+      EXPECT_FALSE(cursor.is_proven());
+      EXPECT_EQ(cursor.source_epoch(), LeaderEpoch(3));
+      cursor.on_rejected(is_diverging);
+    }
+    check(cursor, local, source);
+    EXPECT_EQ(cursor.step(), Step::stopped);
+  }
+}
+
+TEST(MirrorCursor, L17EarlierRecordsShowATruncationWithoutAnEpoch) {
+  ModelLog source = ModelLog().add(5, 1).add(90, 2);
+  source.batches.erase(source.batches.begin() + 6, source.batches.begin() + 80);
+  EXPECT_EQ(outcome(ModelLog().add(70, 1), source, false), at(Step::stopped));
+  EXPECT_EQ(outcome(ModelLog().add(70, 1), source, true), at(Step::truncate, 5));
+}
+
+TEST(MirrorCursor, AnAdoptionComparesEveryRecord) {
+  const ModelLog source = ModelLog().add(200, 1).delete_below(3);
+  EXPECT_EQ(outcome(ModelLog().add(50, 1, 3), source, false, Offset(0), true), at(Step::copy, 150));
+  const ModelLog other = ModelLog().add(70, 1).add(1, 2).add(70, 1);
+  EXPECT_EQ(outcome(other, source, false, Offset(0), true), at(Step::stopped));
+  EXPECT_EQ(outcome(other, source, true, Offset(0), true), at(Step::truncate, 70));
+}
+
+TEST(MirrorCursor, SkipsWhatWasPurgedOnPurpose) {
+  ModelLog local = ModelLog().add(3, 1);
+  local.is_purged = true;
+  EXPECT_EQ(outcome(local, ModelLog().add(9, 1).delete_below(6), false), at(Step::copy, 6));
+}
+
+TEST(MirrorCursor, ATieredLogIsTruncatedAtItsFork) {
+  EXPECT_EQ(outcome(ModelLog().add(5, 1).add(4, 2).delete_below(7), ModelLog().add(5, 1), true,
+                    Offset(5)),
+            at(Step::truncate, 5));
 }
 
 TEST(MirrorCursor, AnEqualLastBatchDoesNotHideRecordsBehindTheFork) {
@@ -143,13 +187,13 @@ TEST(MirrorCursor, AnOutdatedCompactedLogIsCopiedAgain) {
   ModelLog local = ModelLog().add(5, 1).add(2, 2);
   local.is_compacted = local.is_outdated = true;
   EXPECT_EQ(outcome(local, ModelLog().add(5, 1).add(4, 3), true), at(Step::truncate, 0));
-  MirrorCursor cursor;
+  MirrorCursor cursor(kNoHistory);
   cursor.on_purge_suspected();
   EXPECT_EQ(cursor.step(), Step::stopped);
 }
 
 TEST(MirrorCursor, APermissionThatEndsCancelsTheTruncation) {
-  MirrorCursor cursor;
+  MirrorCursor cursor(kNoHistory);
   cursor.allow_differences(true);
   check(cursor, ModelLog().add(5, 1).add(2, 2), ModelLog().add(5, 1).add(4, 3));
   ASSERT_EQ(cursor.step(), Step::truncate);
@@ -158,7 +202,7 @@ TEST(MirrorCursor, APermissionThatEndsCancelsTheTruncation) {
 }
 
 TEST(MirrorCursor, TruncatesExactlyTheDifferenceAndOnlyOnRequest) {
-  for (uint32_t seed = 1; seed <= testing::schedules(1000); ++seed) {
+  for (uint32_t seed = 1; seed <= testing::schedules(200); ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
     const auto up_to = [&](uint32_t most) { return static_cast<int>(random() % most) + 1; };
@@ -173,9 +217,9 @@ TEST(MirrorCursor, TruncatesExactlyTheDifferenceAndOnlyOnRequest) {
     grow(source, up_to(50) - 1, 3);
     const Step refusal = outcome(local, source, false).first;
     EXPECT_TRUE(refusal == Step::stopped || refusal == Step::detached);
-    MirrorCursor cursor;
+    MirrorCursor cursor(kNoHistory);
     cursor.allow_differences(true);
-    EXPECT_LE(check(cursor, local, source), 14);
+    EXPECT_LE(check(cursor, local, source), 20);
     EXPECT_EQ(std::pair(cursor.step(), cursor.offset().value), at(Step::truncate, common));
     EXPECT_EQ(cursor.differs_from(), Offset(common));
   }

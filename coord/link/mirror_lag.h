@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <optional>
 #include "coord/link/orders.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/invariants.h"
@@ -20,10 +21,10 @@ class MirrorLag {
   // A new leader has only an estimate, which counts if it finds that it lacks records.
   MirrorLag(MonoTime now, Duration estimate) : seen_at_(now), complete_at_(now - estimate) {}
 
-  // `position` is the offset of the mirror's next record.
+  // `position` is the mirror's high watermark, and `now` is when the request was sent.
   void on_source_end(Offset source_end, Offset position, MonoTime now) {
     source_end_ = source_end;
-    seen_at_ = now;
+    seen_at_ = now = std::max(now, seen_at_);
     if (goal_.value < 0) {
       goal_ = source_end;
       goal_seen_at_ = now;
@@ -45,6 +46,9 @@ class MirrorLag {
     goal_seen_at_ = seen_at_;
   }
 
+  std::optional<MonoTime> complete_at() const {
+    return has_caught_up_ ? std::optional(complete_at_) : std::nullopt;
+  }
   Duration behind(MonoTime now) const { return now - complete_at_; }
   void describe(MonoTime now, PartitionProgress& progress) const {
     const bool is_known = source_end_.value >= 0;
@@ -54,6 +58,7 @@ class MirrorLag {
     const bool is_silent = now - seen_at_ > kSilenceMax;
     progress.silent_ms = is_silent ? (now - seen_at_).to_millis() : 0;
     progress.lag_ms = progress.lag_records > 0 || is_silent ? behind(now).to_millis() : 0;
+    if (!is_known && !is_silent) progress.lag_ms = -1;
   }
 
   // See protocol/base/invariants.h.

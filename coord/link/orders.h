@@ -19,6 +19,7 @@ struct SealOrder {
   // By partition. Only the leader in that epoch obeys, because a later one may have records of
   // clients in its log.
   std::vector<int32_t> leader_epochs{};
+  bool uses_era = false;  // Release 0.4.0 forgets the producers only at a control record.
 };
 
 struct CopiedOffset {
@@ -32,6 +33,7 @@ struct CopiedOffset {
 struct CopiedGroup {
   std::string group{};
   std::vector<CopiedOffset> offsets{};
+  bool is_share = false;
 };
 
 // A mirror has set aside its records from `offset` on, because the source has others.
@@ -78,6 +80,7 @@ struct LinkOrders {
   std::optional<Link> candidate{};    // The broker tests its connection to this link's source.
   std::vector<MirrorCut> cuts{};      // to which the broker lowers the offsets of its groups
   ForkOffsets forks{};                // of a planned reversal, for OrderResults::survey
+  bool forgets_lost_mirrors = false;  // see LogDirectories::lost_mirrors()
 };
 
 enum class PartitionPhase {
@@ -98,12 +101,23 @@ struct PartitionProgress {
   int64_t high_watermark = 0;
   int64_t source_end = -1;  // the source's high watermark as last seen, or -1
   int64_t lag_records = -1;
-  int64_t lag_ms = 0;     // since the mirror last had all records of the source
+  int64_t lag_ms = 0;     // since the mirror last had all records of the source, or -1
   int64_t silent_ms = 0;  // since the source's last response
   std::string problem{};
   int64_t sealed_at = -1;  // the offset at which the producer boundary begins
   std::vector<ForcedAbort> aborted{};
   bool has_caught_up = false;  // with the end that the source had when this leader first asked
+  // The partition has committed all records that the source had this long ago. -1 is unknown.
+  int64_t proof_age_ms = -1;
+  int32_t source_epoch = -1;  // of the last copied batch
+  bool has_checked_followers = false, is_under_min_isr = false, has_transactions = false;
+
+  // A lag of 0 means nothing while the source is silent, or the logs may differ.
+  void hide_unproven_lag() {
+    if (phase == PartitionPhase::copying && silent_ms == 0) return;
+    if (lag_records == 0) lag_records = -1;
+    if (lag_ms == 0) lag_ms = -1;
+  }
 };
 
 struct MirrorProgress {
@@ -122,6 +136,8 @@ struct OrderResults {
   std::string connection_error{};  // of the candidate
   std::vector<MirrorCut> cuts{};   // of the last minutes
   TailSurvey survey{};
+  std::vector<int32_t> overtaken_groups{};  // the kept groups that are further in the source
+  bool is_current = false;                  // The broker runs a release after 0.4.0.
 };
 
 }  // namespace quokka::links

@@ -41,34 +41,62 @@ Result<std::vector<uint8_t>> convert_legacy(const BatchView& entry, Decompressio
 }
 
 void adopt_batch(MutableBytes batch, LeaderEpoch leader_epoch, SourceBatches& into) {
-  const BatchPrint print = print_of(batch);
-  if (!into.first) into.first = print;
-  into.has_gaps = into.has_gaps || print.base > into.end || print.is_rewritten;
-  into.end = print.next;
-  into.source_epoch = print.leader_epoch;
+  const BatchView view(batch);
+  if (!into.base) into.base = view.base_offset();
+  into.has_gaps = into.has_gaps || view.base_offset() > into.end ||
+                  view.records_count() <= view.last_offset_delta() || view.delete_horizon_ms();
+  into.end = view.next_offset();
+  into.source_epoch = view.leader_epoch();
   patch_leader_epoch(batch, leader_epoch);
 }
 
 }  // namespace
 
-BatchPrint print_of(Bytes header) {
-  const BatchView batch(header);
-  const bool is_rewritten =
-      batch.records_count() <= batch.last_offset_delta() || batch.delete_horizon_ms().has_value();
-  const int64_t bytes = int64_t{load_be<int32_t>(header.data() + 8)} + int64_t{kLogOverheadBytes};
-  return {batch.base_offset(),         batch.next_offset(),   batch.crc(),
-          batch.producer_id(),         batch.base_sequence(), is_rewritten,
-          static_cast<int32_t>(bytes), batch.leader_epoch()};
+Status visit_records(const BatchView& batch, DecompressionScratch& scratch,
+                     const std::function<void(const RecordView&)>& visit) {
+  if (batch.records_count() == 0) return {};
+  std::vector<uint8_t> plain;
+  if (batch.is_compressed())
+    if (const Status read = decompress(batch.codec(), batch.payload(), 2, {}, scratch, plain);
+        !read)
+      return damaged_batch(batch, read.error().message);
+  RecordCursor records(batch, batch.is_compressed() ? Bytes(plain) : batch.payload());
+  for (RecordView record; records.next(record);) visit(record);
+  return records.ok() ? Status() : damaged_batch(batch, records.error());
 }
 
-BatchMatch match(const BatchPrint& local, const BatchPrint& source) {
-  if (local.next <= source.base || source.next <= local.base) return BatchMatch::unknown;
-  if (local.base != source.base || local.next != source.next ||
-      local.producer_id != source.producer_id || local.base_sequence != source.base_sequence)
-    return BatchMatch::different;
-  if (local.crc == source.crc) return BatchMatch::same;
-  if (!local.is_rewritten && !source.is_rewritten) return BatchMatch::different;
-  return local.base_sequence == kNoSequence ? BatchMatch::unknown : BatchMatch::same;
+Result<std::vector<uint8_t>> without_records_below(Bytes batches, Offset from) {
+  std::vector<uint8_t> kept;
+  for (BatchCursor cursor(batches); const std::optional<BatchView> batch = cursor.next();) {
+    if (batch->base_offset() >= from)
+      kept.insert(kept.end(), batch->bytes().begin(), batch->bytes().end());
+    if (batch->base_offset() >= from || batch->next_offset() <= from) continue;
+    BatchFields fields{from,
+                       batch->leader_epoch(),
+                       {batch->codec()},
+                       batch->producer_id(),
+                       batch->producer_epoch(),
+                       kNoSequence,
+                       batch->is_transactional()};
+    if (batch->base_sequence() >= 0)
+      fields.base_sequence = static_cast<int32_t>(
+          (batch->base_sequence() + (from - batch->base_offset())) & INT32_MAX);
+    if (batch->timestamp_type() == TimestampType::LOG_APPEND_TIME)
+      fields.log_append_time_ms = batch->max_timestamp_ms();
+    BatchBuilder builder(fields);
+    builder.set_last_offset(batch->last_offset());
+    DecompressionScratch scratch;
+    Offset next = from;
+    const Status status = visit_records(*batch, scratch, [&](const RecordView& record) {
+      if (record.offset < next || record.offset > batch->last_offset()) return;
+      builder.add_at(record.offset, record);
+      next = record.offset.next();
+    });
+    if (!status) return status.error();
+    const std::vector<uint8_t> rest = builder.build();
+    kept.insert(kept.end(), rest.begin(), rest.end());
+  }
+  return kept;
 }
 
 Result<SourceBatches> prepare_batches(MutableBytes fetched, Offset from, LeaderEpoch leader_epoch) {
@@ -76,7 +104,7 @@ Result<SourceBatches> prepare_batches(MutableBytes fetched, Offset from, LeaderE
   std::optional<DecompressionScratch> scratch;
   BatchCursor cursor(fetched);
   while (const std::optional<BatchView> batch = cursor.next()) {
-    const bool changes_format = prepared.first && batch->is_v2() != prepared.converted.empty();
+    const bool changes_format = prepared.base && batch->is_v2() != prepared.converted.empty();
     if (changes_format || prepared.converted.size() > kConvertedBytesMax) return prepared;
     if (!batch->crc_is_valid()) return damaged_batch(*batch, "its CRC is wrong");
     if (batch->is_v2()) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "coord/link/log_comparison.h"
 #include "protocol/records/compression.h"
 #include "protocol/records/legacy.h"
 #include "protocol/records/testing/test_records.h"
@@ -67,16 +68,29 @@ TEST(SourceBatches, ConvertsOldFormatsWithTheirOffsetsAndCodec) {
   }
 }
 
-TEST(SourceBatches, CompactionMakesAComparisonUnknownButNotDifferent) {
-  const auto compare = [](const Batch& local, const Batch& source) {
-    return match(print_of(local), print_of(source));
+TEST(SourceBatches, DropsTheRecordsThatTheLogHasAlready) {
+  const Batch fetched = joined({batch_at(8, {0, 1}), batch_at(10, {0, 1, 2}), batch_at(13, {0})});
+  EXPECT_EQ(*without_records_below(fetched, Offset(11)),
+            joined({batch_at(11, {0, 1}), batch_at(13, {0})}));
+}
+
+TEST(LogComparison, IgnoresBatchBoundariesAndWhatCompactionMayHaveRemoved) {
+  const auto compare = [](const Batch& local, const Batch& source, int64_t compacted_end = 0,
+                          int64_t strict_from = 13) {
+    const Comparison result = *compare_records(
+        local, source, {Offset(10), Offset(13), Offset(compacted_end), Offset(strict_from)});
+    return std::tuple(result.is_different, result.next.value, result.common_end.value);
   };
-  const Batch whole = batch_at(10, {0, 1, 2});
-  EXPECT_EQ(compare(whole, whole), BatchMatch::same);
-  EXPECT_EQ(compare(whole, batch_at(10, {0, 1, 2}, "w")), BatchMatch::different);
-  EXPECT_EQ(compare(whole, batch_at(11, {0, 1})), BatchMatch::different);
-  EXPECT_EQ(compare(whole, batch_at(10, {0, 2})), BatchMatch::unknown);
-  EXPECT_EQ(compare(whole, batch_at(13, {0})), BatchMatch::unknown);
+  const Batch whole = batch_at(10, {0, 1, 2}), sparse = batch_at(10, {0, 2});
+  EXPECT_EQ(compare(whole, joined({batch_at(9, {0, 1}), batch_at(11, {0, 1, 2})})),
+            std::tuple(false, 13, 13));
+  EXPECT_EQ(compare(whole, batch_at(10, {0})), std::tuple(false, 11, 11));
+  EXPECT_EQ(compare(whole, batch_at(10, {0, 1, 2}, "w")), std::tuple(true, 10, -1));
+  EXPECT_EQ(compare(whole, batch_at(13, {0})), std::tuple(false, 13, -1));
+  EXPECT_EQ(compare(whole, sparse), std::tuple(false, 13, 13));
+  EXPECT_EQ(compare(whole, sparse, 0, 10), std::tuple(true, 11, 11));
+  EXPECT_EQ(compare(sparse, whole), std::tuple(true, 11, 11));
+  EXPECT_EQ(compare(sparse, whole, 12), std::tuple(false, 13, 13));
 }
 
 }  // namespace

@@ -36,7 +36,8 @@ Result<const SourceTopic*> find_source_topic(const SourceCluster& source, const 
 Error source_error(ErrorCode code, const std::string& subject) {
   const char* needed = nullptr;
   if (code == ErrorCode::TOPIC_AUTHORIZATION_FAILED) needed = "Read and DescribeConfigs on topics";
-  if (code == ErrorCode::GROUP_AUTHORIZATION_FAILED) needed = "Describe on groups";
+  if (code == ErrorCode::GROUP_AUTHORIZATION_FAILED)
+    needed = "Describe on groups, and DescribeConfigs on share groups";
   if (code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED) needed = "Describe on the cluster";
   if (needed != nullptr)
     return {code, fmt::format("The source denies access to {}. The link's user needs {}.", subject,

@@ -37,6 +37,9 @@ struct SourceCluster {
   void merge(const SourceCluster& other);
 };
 
+// Offsets of the source's partitions, by their names in the source.
+using SourceOffsets = std::map<TopicPartition, Offset>;
+
 // The errors that mean that the source no longer has what the mirror has copied.
 inline constexpr ErrorCode kSourceReplaced = ErrorCode::INCONSISTENT_CLUSTER_ID;
 inline constexpr ErrorCode kSourceTopicGone = ErrorCode::INCONSISTENT_TOPIC_ID;

@@ -47,6 +47,23 @@ bool NamePatterns::matches(std::string_view text) const {
   return std::ranges::any_of(patterns_, [&](const Re2Pattern& each) { return each.matches(text); });
 }
 
+bool is_cluster_topic(std::string_view topic) {
+  constexpr std::string_view kPrefixes[] = {
+      "__amazon_msk_canary", "__cluster_metadata",    "__CruiseControl", "__KafkaCruiseControl",
+      "__redpanda",          "__remote_log_metadata", "__strimzi_"};
+  return is_internal_topic(topic) || std::ranges::any_of(kPrefixes, [&](std::string_view each) {
+           return topic.starts_with(each);
+         });
+}
+
+LinkPtr mirroring_link(const LinkTable& links, const std::string& topic) {
+  for (const auto& [link_name, link] : links)
+    if (const auto found = link->mirrors.find(topic);
+        found != link->mirrors.end() && found->second.state != MirrorState::promoted)
+      return link;
+  return nullptr;
+}
+
 bool is_deleted_after_promotion(const Link& link, const std::string& topic,
                                 const ClusterView& view) {
   return link.mirrors.at(topic).state == MirrorState::promoted && view.topic(topic) == nullptr;
@@ -63,38 +80,36 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
   NewMirrors found;
   std::optional<std::map<std::string, std::string>> taken;
   for (const auto& [source_name, topic] : source.topics) {
-    if (topic.error != ErrorCode::NONE || topic.leaders.empty() || echoes.contains(source_name) ||
-        !source_name.starts_with(options.source_prefix))
-      continue;
+    if (echoes.contains(source_name) || !source_name.starts_with(options.source_prefix)) continue;
     const std::string bare = source_name.substr(options.source_prefix.size());
     const std::string local = options.prefix + bare;
     const bool is_known = link.mirrors.contains(local);
-    if (bare.starts_with("__") || (is_known && !is_deleted_after_promotion(link, local, view)) ||
+    if ((is_known && !is_deleted_after_promotion(link, local, view)) || is_internal_topic(bare) ||
+        (is_cluster_topic(bare) && std::ranges::count(options.topics, bare) == 0) ||
         !included->matches(bare) || excluded->matches(bare))
       continue;
-    if (is_known) {
-      found.clashes.push_back(
-          fmt::format("Topic {} is not mirrored, because it was promoted and then deleted here. "
-                      "`quokka link resume --topic {}` copies it again.",
-                      source_name, local));
-      continue;
-    }
-    if (!is_valid_topic_name(local)) {
-      found.clashes.push_back(
-          fmt::format("Topic {} cannot be mirrored, because {} is not a valid topic name.",
-                      source_name, local));
-      continue;
-    }
+    const Mirror mirror{.source_topic = source_name,
+                        .source_topic_id = topic.id,
+                        .partition_count = static_cast<int32_t>(topic.leaders.size())};
     if (!taken) taken = taken_names(view, links);
-    if (const auto [other, is_free] = taken->emplace(collision_key(local), local); !is_free) {
-      found.clashes.push_back(
-          fmt::format("Topic {} cannot be mirrored, because this cluster already has topic {}.",
-                      source_name, other->second));
-      continue;
+    std::string why;
+    if (is_known) {
+      why = "it was promoted and then deleted here. `quokka link resume --topic " + local +
+            "` copies it again";
+    } else if (topic.error != ErrorCode::NONE || topic.leaders.empty()) {
+      why = fmt::format("the source describes no partitions of it ({})", name(topic.error));
+    } else if (!is_valid_topic_name(local)) {
+      why = local + " is not a valid topic name";
+    } else if (const auto [other, is_free] = taken->emplace(collision_key(local), local); is_free) {
+      found.mirrors[local] = mirror;
+    } else {
+      why = "this cluster already has topic " + other->second;
+      if (view.topic(local) != nullptr && !mirroring_link(links, local))
+        found.adoptable[local] = mirror;
     }
-    found.mirrors[local] = {.source_topic = source_name,
-                            .source_topic_id = topic.id,
-                            .partition_count = static_cast<int32_t>(topic.leaders.size())};
+    if (!why.empty())
+      found.missing[source_name] =
+          fmt::format("Topic {} cannot be mirrored, because {}.", source_name, why);
   }
   return found;
 }

@@ -26,17 +26,25 @@ class NamePatterns {
   std::vector<Re2Pattern> patterns_;
 };
 
+// True for a topic in which brokers or their monitors keep their own state. No pattern selects it.
+bool is_cluster_topic(std::string_view topic);
+
+// Returns the link of which this topic is an unpromoted mirror, or nullptr.
+LinkPtr mirroring_link(const LinkTable& links, const std::string& topic);
+
 // Such a mirror stays in its link, so that the topic comes back only on request.
 bool is_deleted_after_promotion(const Link& link, const std::string& topic,
                                 const ClusterView& view);
 
 struct NewMirrors {
   std::map<std::string, Mirror> mirrors;  // by their name in this cluster. They have no ids yet.
-  std::vector<std::string> clashes;       // a sentence for each topic that cannot be mirrored
+  // Why each other matching topic has no mirror, by its name in the source.
+  std::map<std::string, std::string> missing;
+  std::map<std::string, Mirror> adoptable;  // those of them whose name an ordinary topic has here
 };
 
-// `echoes` are the source's topics that it mirrors from this cluster. Copying them back under a
-// prefix would never end.
+// `echoes` are the source's topics whose records have passed this cluster. Copying them back under
+// a prefix would never end.
 Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& source,
                                     const std::set<std::string>& echoes, const ClusterView& view,
                                     const LinkTable& links);

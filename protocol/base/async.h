@@ -21,6 +21,8 @@
 #include <optional>
 #include <utility>
 
+#include <vector>
+#include "protocol/base/result.h"
 #include "protocol/base/scope.h"
 
 namespace quokka {
@@ -145,6 +147,16 @@ Async<T> with_timeout(Loop& loop, Duration timeout, Async<T> work,
   first.end_within(timeout, std::move(otherwise));
   spawn(first.scope(), std::move(work), first.callback());
   co_return co_await first;
+}
+
+// Waits for all of them.
+inline Async<Status> first_error(const std::vector<Async<Status>>& running) {
+  Status first;
+  for (const Async<Status>& each : running) {
+    Status status = co_await each;
+    if (first) first = std::move(status);
+  }
+  co_return first;
 }
 
 inline Async<bool> pause_for(Loop& loop, Duration delay) {

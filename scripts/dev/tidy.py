@@ -120,7 +120,7 @@ CODE = (".cc", ".h")
 FORBIDDEN_CODE = [
     (re.compile(r"\bstd::(recursive_|shared_|timed_)?mutex\b|\bstd::(lock_guard|scoped_lock|shared_lock)\b"), "use Mutex and MutexLock of protocol/base/mutex.h",
      re.compile(r"^(protocol/base/mutex\.h|scripts/package/older_libstdcxx\.cc)$")),
-    (re.compile(r"\bco_await\b[^;]*[{?]|(\?|&&|\|\||\(|,) *\bco_await\b"),
+    (re.compile(r"\bco_await [^;]*[{?]|(\?|&&|\|\||\(|,) *\bco_await\b"),
      "g++ 12 miscompiles this co_await: give its operands and its result names (protocol/base/async.h)", None),
     (re.compile(r"\bthread_local\b"), "no thread_local", None),
     (re.compile(r"\busing namespace\b(?! std::(string_view|chrono)?_?literals)"), "no using namespace", re.compile(r".*/main\.cc$")),

@@ -31,7 +31,13 @@ Status show_status(const LinkInvocation& invocation, BlockingClient& client) {
   if (!report) return report.error();
   std::cout << (invocation.prints_json ? json_of(*report) + "\n"
                                        : link_status_text(*report, invocation.lists_partitions));
-  return {};
+  if (!invocation.checks) return {};
+  // Without --name, a link that has ended in order does not count.
+  for (const links::LinkReport& link : report->links)
+    if (!link.is_protected && (link.state <= links::LinkState::paused || !link.gaps.empty()))
+      return invalid_request("Link " + link.name + " is not protected.");
+  if (std::ranges::any_of(report->links, &links::LinkReport::is_protected)) return {};
+  return invalid_request("No topic is protected in this cluster, because it has no mirrors.");
 }
 
 Status add_security(const Options& options, LinkCommand& command) {
@@ -46,6 +52,16 @@ Status add_security(const Options& options, LinkCommand& command) {
   return {};
 }
 
+Result<LinksReport> send_command(const LinkInvocation& invocation, const LinkCommand& command,
+                                 const std::string& waits_for, BlockingClient& client) {
+  Result<LinksReport> report = command_link(client, command, invocation.deadline);
+  if (report || !invocation.deadline || !invocation.timeout || client.now() < *invocation.deadline)
+    return report;
+  return Error{ErrorCode::REQUEST_TIMED_OUT,
+               "The command is not complete after " + duration_text(*invocation.timeout) + ". " +
+                   waits_for + " Run the command again when that is resolved."};
+}
+
 // Repeats the command until it is complete. The result has the first steps that were reported.
 Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand command,
                              LinksReport report, BlockingClient& client) {
@@ -55,10 +71,6 @@ Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand comma
   command.is_repeated = true;
   command.changes = {};
   while (!report.waits_for.empty()) {
-    if (invocation.timeout && client.now() - began > *invocation.timeout)
-      return Error{ErrorCode::REQUEST_TIMED_OUT,
-                   "The command is not complete after " + duration_text(*invocation.timeout) +
-                       ". " + report.waits_for + " Run the command again when that is resolved."};
     if (client.now() >= next_line && report.waits_for != shown) {
       shown = report.waits_for;
       next_line = client.now() + kLineInterval;
@@ -67,7 +79,7 @@ Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand comma
           << std::flush;
     }
     client.pause(kRepeatInterval);
-    Result<LinksReport> next = command_link(client, command);
+    Result<LinksReport> next = send_command(invocation, command, report.waits_for, client);
     if (!next) return next;
     if (!report.steps.empty()) next->steps = report.steps;
     report = *std::move(next);
@@ -77,7 +89,8 @@ Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand comma
 
 Status run_command(const LinkInvocation& invocation, const LinkCommand& command,
                    BlockingClient& client) {
-  const Result<LinksReport> first = command_link(client, command);
+  const Result<LinksReport> first = send_command(
+      invocation, command, "The controller, ZooKeeper or the source does not respond.", client);
   if (!first) return first.error();
   if (!invocation.prints_json) std::cout << link_plan_text(*first) << std::flush;
   Result<LinksReport> last =
@@ -106,8 +119,10 @@ Status run_command(const LinkInvocation& invocation, const LinkCommand& command,
 }
 
 Status run(const std::string& verb, const Options& options, BlockingClient& client) {
-  const Result<LinkInvocation> invocation = link_invocation(verb, options);
+  Result<LinkInvocation> invocation = link_invocation(verb, options);
   if (!invocation) return invocation.error();
+  if (const std::optional<Duration> timeout = invocation->timeout)
+    client.set_deadline(invocation->deadline.emplace(client.now() + *timeout));
   if (!invocation->command) return show_status(*invocation, client);
   LinkCommand command = invocation->command.value_or(LinkCommand());
   if (Status read = add_security(options, command); !read) return read;

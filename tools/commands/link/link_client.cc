@@ -18,7 +18,7 @@ Error has_no_links(const BlockingConnection& controller) {
   return {
       ErrorCode::UNSUPPORTED_VERSION,
       "The controller at " + controller.address().str() +
-          " does not know links, because it runs Apache Kafka or an earlier release of Quokka. "
+          " does not know links, because it runs Apache Kafka or Quokka 0.3.0 or older. "
           "--bootstrap-server must name the destination, and all its brokers need this release."};
 }
 
@@ -62,13 +62,15 @@ Result<links::LinksReport> query_links(BlockingClient& client, const links::Link
       [&] { return link_client::send<DescribeClusterResponse>(client, request, "Describe"); });
 }
 
-Result<links::LinksReport> command_link(BlockingClient& client, const links::LinkCommand& command) {
-  const std::string json = json_of(command);
-  AlterPartitionReassignmentsRequest request;
-  request.timeout_ms = client.settings().request_timeout_ms();
-  request.link_command = bytes_of(json);
+Result<links::LinksReport> command_link(BlockingClient& client, links::LinkCommand command,
+                                        std::optional<MonoTime> deadline) {
   // A command states a goal, so it may be repeated. LateRequests refuses a late first copy.
   return client.persist([&] {
+    if (deadline) command.timeout_ms = std::max<int64_t>(1, (*deadline - client.now()).to_millis());
+    const std::string json = json_of(command);
+    AlterPartitionReassignmentsRequest request;
+    request.timeout_ms = client.settings().request_timeout_ms();
+    request.link_command = bytes_of(json);
     return link_client::send<AlterPartitionReassignmentsResponse>(client, request, "Alter");
   });
 }

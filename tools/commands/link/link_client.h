@@ -8,6 +8,7 @@ namespace quokka {
 
 // Both retry through a controller failover.
 Result<links::LinksReport> query_links(BlockingClient& client, const links::LinkQuery& query);
-Result<links::LinksReport> command_link(BlockingClient& client, const links::LinkCommand& command);
+Result<links::LinksReport> command_link(BlockingClient& client, links::LinkCommand command,
+                                        std::optional<MonoTime> deadline = std::nullopt);
 
 }  // namespace quokka

@@ -20,7 +20,8 @@ struct LinkOption {
 
 std::vector<LinkOption> own_options() {
   constexpr std::string_view kSetups = "create alter reverse";
-  constexpr std::string_view kChanges = "create alter pause resume promote failover reverse delete";
+  constexpr std::string_view kChanges =
+      "create alter pause resume promote failover reverse revert fence unfence delete";
   return {
       {{"name", Argument::TEXT, "The name of the link. Only status works without it."}, ""},
       {{"source-bootstrap-server", Argument::TEXT,
@@ -31,8 +32,9 @@ std::vector<LinkOption> own_options() {
        kSetups},
       {{"topic", Argument::TEXTS,
         "A regular expression that matches whole topic names. For create and alter it chooses the "
-        "source's topics, and otherwise some of the mirrors. The option can be repeated."},
-       "create alter pause resume promote failover reverse"},
+        "source's topics, for fence and unfence this cluster's, and otherwise some of the mirrors. "
+        "The option can be repeated."},
+       "create alter pause resume promote failover reverse revert fence unfence"},
       {{"exclude-topic", Argument::TEXTS, "A regular expression of source topics to leave out."},
        kSetups},
       {{"prefix", Argument::TEXT, "Text that precedes the names of the mirrors, such as east."},
@@ -62,17 +64,21 @@ std::vector<LinkOption> own_options() {
         "Let a stopped mirror follow the source: records that the source lacks are set aside, and "
         "records that it has deleted are skipped."},
        "resume"},
+      {{"adopt", Argument::NONE,
+        "Compare existing topics with the source, and continue them as mirrors."},
+       "create alter"},
+      {{"check", Argument::NONE, "Exit with status 1 unless the link is protected."}, "status"},
       {{"partitions", Argument::NONE, "Show every partition."}, "status"},
       {{"execute", Argument::NONE, "Make the change. Without it, the command shows its plan."},
        kChanges},
       {{"wait", Argument::NONE,
-        "Show the progress until the command is complete. promote, failover, reverse and delete "
-        "wait anyway."},
+        "Show the progress until the command is complete. Only create, alter, pause and resume "
+        "return early without it."},
        kChanges},
       {{"timeout", Argument::INTEGER,
         "The seconds after which the command stops waiting and fails. The default is 120, or no "
-        "limit with --wait. A request in flight is not interrupted."},
-       kChanges},
+        "limit with --wait."},
+       ""},
       {{"json", Argument::NONE, "Print the report as JSON."}, ""}};
 }
 
@@ -128,6 +134,7 @@ Result<links::LinkCommand> command_in(const std::string& verb, const Options& op
   command.changes = *std::move(changes);
   if (!sets_topics) command.selected_topics = options.texts("topic");
   command.is_executed = options.has("execute");
+  command.adopts = options.has("adopt");
   command.accepts_differences = options.has("accept-differences");
   return command;
 }
@@ -136,12 +143,12 @@ Result<links::LinkCommand> command_in(const std::string& verb, const Options& op
 }  // namespace link_options
 
 ToolUsage link_usage() {
-  ToolUsage usage{
-      "link",
-      "Mirrors the topics of another cluster into this one, with the same offsets. "
-      "--bootstrap-server names this cluster, the destination.",
-      {bootstrap_server_option(), command_config_option()},
-      {"create", "status", "promote", "failover", "reverse", "alter", "pause", "resume", "delete"}};
+  ToolUsage usage{"link",
+                  "Mirrors the topics of another cluster into this one, with the same offsets. "
+                  "--bootstrap-server names this cluster, the destination.",
+                  {bootstrap_server_option(), command_config_option()},
+                  {"create", "status", "promote", "failover", "reverse", "revert", "fence",
+                   "unfence", "alter", "pause", "resume", "delete"}};
   for (const link_options::LinkOption& each : link_options::own_options())
     usage.options.push_back(each.spec);
   return usage;
@@ -160,21 +167,23 @@ Result<LinkInvocation> link_invocation(const std::string& verb, const Options& o
                             .shows_progress = options.has("wait"),
                             .prints_json = options.has("json"),
                             .lists_partitions = options.has("partitions")};
+  if (options.number("timeout").value_or(1) <= 0)
+    return invalid_request("--timeout must be a positive number of seconds.");
+  if (const std::optional<int64_t> seconds = options.number("timeout"))
+    invocation.timeout = Duration::seconds(*seconds);
+  else if (!options.has("wait"))
+    invocation.timeout = link_options::kDefaultTimeout;
+  invocation.checks = options.has("check");
   if (verb == "status") return invocation;
   Result<links::LinkCommand> command = link_options::command_in(verb, options);
   if (!command) return command.error();
   if (options.has("wait") && !command->is_executed)
     return invalid_request("--wait needs --execute.");
-  if (options.number("timeout").value_or(1) <= 0)
-    return invalid_request("--timeout must be a positive number of seconds.");
   // Clients may switch as soon as these have succeeded, so they never return early.
-  const bool must_wait = link_options::has_word("promote failover reverse delete", verb) ||
-                         command->accepts_differences;
+  const bool must_wait =
+      link_options::has_word("promote failover reverse revert fence unfence delete", verb) ||
+      command->accepts_differences;
   invocation.waits = command->is_executed && (options.has("wait") || must_wait);
-  if (const std::optional<int64_t> seconds = options.number("timeout"))
-    invocation.timeout = Duration::seconds(*seconds);
-  else if (!options.has("wait"))
-    invocation.timeout = link_options::kDefaultTimeout;
   invocation.command = *std::move(command);
   return invocation;
 }

@@ -18,6 +18,8 @@ struct LinkInvocation {
   bool prints_json = false;
   bool lists_partitions = false;
   std::optional<Duration> timeout{};
+  std::optional<MonoTime> deadline{};  // It is set when the client starts.
+  bool checks = false;
 };
 
 ToolUsage link_usage();

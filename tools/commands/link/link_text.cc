@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "coord/causes/problem.h"
 #include "coord/link/link_json.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/base/unit_text.h"
@@ -25,6 +26,10 @@ std::string line(const std::string& text) { return escape_controls(text) + "\n";
 std::string count_text(int64_t count) { return count < 0 ? "unknown" : std::to_string(count); }
 std::string seconds_text(int64_t millis) {
   return millis < 0 ? "unknown" : fmt::format("{:.1f}", static_cast<double>(millis) / 1000);
+}
+
+std::string age_text(int64_t millis) {
+  return millis < 0 ? "unknown" : seconds_text(millis) + " s ago";
 }
 
 std::string options_text(const links::LinkOptions& options) {
@@ -59,20 +64,32 @@ std::string mirrors_text(const LinkReport& link) {
   TextRows rows;
   std::string problems;
   for (const MirrorReport& mirror : link.mirrors) {
-    const bool has_lag = mirror.lag_ms >= 0;
+    const links::Protection& protection = mirror.protection;
+    const bool has_lag = protection.risk != links::Risk::promoted && !mirror.promotion;
     rows.push_back({mirror.topic, mirror.source_topic == mirror.topic ? "" : mirror.source_topic,
                     mirror.state, std::to_string(mirror.partition_count),
                     has_lag ? count_text(mirror.lag_records) : "",
-                    has_lag ? seconds_text(mirror.lag_ms) : ""});
-    if (!mirror.problem.empty()) problems += line(mirror.problem);
+                    has_lag ? seconds_text(mirror.lag_ms) : "",
+                    has_lag ? (protection.risk == links::Risk::none ? "yes" : "no") : "",
+                    has_lag ? age_text(protection.age_ms) : ""});
+    if (!mirror.problem.empty())
+      problems += line(mirror.problem);
+    else if (has_lag && !protection.reason.empty() && mirror.state != "paused")
+      problems += line(protection.reason);
   }
-  return text_of_table(
-             {"TOPIC", "SOURCE-TOPIC", "STATE", "PARTITIONS", "LAG-RECORDS", "LAG-SECONDS"},
-             std::move(rows), TableForm::compact) +
+  return text_of_table({"TOPIC", "SOURCE-TOPIC", "STATE", "PARTITIONS", "LAG-RECORDS",
+                        "LAG-SECONDS", "PROTECTED", "COMPLETE-AS-OF"},
+                       std::move(rows), TableForm::compact) +
          (problems.empty() ? "" : "\n" + problems);
 }
 
 std::string status_of(const LinkReport& link, bool lists_partitions) {
+  const std::string fenced =
+      link.fenced_topics.empty()
+          ? ""
+          : line("Link " + link.name + " has fenced these topics, which reject writes: " +
+                 joined(link.fenced_topics, ", ") + ".");
+  if (link.source_cluster_id.empty()) return fenced;
   std::string text = line(fmt::format("Link {} is {}. Its source is cluster {} at {} ({}).",
                                       link.name, name(link.state), link.source_cluster_id,
                                       link.options.source_servers, link.security));
@@ -85,6 +102,7 @@ std::string status_of(const LinkReport& link, bool lists_partitions) {
                         is_stale && link.lag_records >= 0 ? "at least " : "",
                         count_text(link.lag_records), seconds_text(link.lag_ms));
   }
+  text += link.is_protected ? "Protected: yes.\n" : "Protected: no.\n";
   std::vector<std::string> ages;
   for (const links::SyncReport& sync : link.syncs)
     ages.push_back(
@@ -95,13 +113,24 @@ std::string status_of(const LinkReport& link, bool lists_partitions) {
     text += "\n" + (lists_partitions ? partitions_text(link) : mirrors_text(link));
   for (const links::SyncReport& sync : link.syncs)
     if (!sync.error.empty()) text += line("Cannot copy " + sync.name + ". " + sync.error);
+  if (!link.moved_groups.empty())
+    text += line("These groups keep the offsets that they have committed here: " +
+                 list_text(link.moved_groups) + ".");
   for (const std::string& warning : link.warnings) text += line("Warning: " + warning);
-  return text;
+  return text + fenced;
+}
+
+std::string offsets_text(const links::Promotion& promotion) {
+  if (promotion.offsets_at_ms < 0) return "The age of the copied group offsets is unknown.\n";
+  return fmt::format("The group offsets were copied at {}, {} before the failover.\n",
+                     time_text(WallTime{promotion.offsets_at_ms}),
+                     duration_text(Duration::millis(
+                         std::max<int64_t>(0, promotion.at_ms - promotion.offsets_at_ms))));
 }
 
 std::string promotion_text(const LinkReport& link, const std::set<std::string>& topics) {
   TextRows ends, aborts;
-  std::string lags;
+  std::string lags, offsets;
   int64_t unlisted = 0;
   for (const MirrorReport& mirror : link.mirrors) {
     if (!mirror.promotion || !topics.contains(mirror.topic)) continue;
@@ -114,6 +143,7 @@ std::string promotion_text(const LinkReport& link, const std::set<std::string>& 
                         std::to_string(each.producer_id), std::to_string(each.first_offset)});
     unlisted += promotion.aborted_count - std::ssize(promotion.aborted);
     if (!promotion.is_failover) continue;
+    if (link.options.copies_offsets) offsets = offsets_text(promotion);
     lags += promotion.lag_records < 0
                 ? fmt::format("The lag of {} was unknown.\n", mirror.topic)
                 : fmt::format("The last known lag of {} was {} records, at {}.\n", mirror.topic,
@@ -122,7 +152,8 @@ std::string promotion_text(const LinkReport& link, const std::set<std::string>& 
   if (ends.empty()) return lags;
   std::string text = "The mirrored records end before these offsets:\n" +
                      text_of_table({"TOPIC", "PARTITION", "END-OFFSET"}, ends, TableForm::compact);
-  if (!lags.empty()) text += "\n" + lags + "Records that the source got later are missing too.\n";
+  if (!lags.empty())
+    text += "\n" + lags + "Records that the source got later are missing too.\n" + offsets;
   if (!aborts.empty())
     text += "\nThese transactions were open, and are aborted here:\n" +
             text_of_table({"TOPIC", "PARTITION", "PRODUCER-ID", "FIRST-OFFSET"}, aborts,
@@ -182,7 +213,12 @@ std::string link_result_text(const links::LinkCommand& command, const links::Lin
       return ends + "The topics take writes. Restart the clients with this cluster's address.\n";
     case LinkAction::remove:
       return ends + "Link " + command.name + " is deleted. Its topics stay, and take writes.\n";
+    case LinkAction::fence:
+      return "The topics reject writes. Open transactions can still end.\n";
+    case LinkAction::unfence:
+      return "This link no longer fences the topics.\n";
     case LinkAction::reverse:
+    case LinkAction::revert:
       return "The topics mirror the other cluster. If this one had extra records, the brokers' "
              "logs name the -stray directories that keep them.\n";
     case LinkAction::pause:
@@ -193,6 +229,9 @@ std::string link_result_text(const links::LinkCommand& command, const links::Lin
     case LinkAction::alter:
       break;
   }
+  const auto is_mirroring = [](const links::MirrorReport& each) { return !each.promotion; };
+  if (!report.links.empty() && std::ranges::none_of(report.links.front().mirrors, is_mirroring))
+    return "The change is stored, but the link copies no topic.\n";
   return "The mirrors have caught up with the source.\n";
 }
 

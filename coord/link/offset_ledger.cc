@@ -1,0 +1,156 @@
+#include "coord/link/offset_ledger.h"
+
+#include <algorithm>
+
+namespace quokka::links {
+
+void OffsetLedger::begin(LinkPtr link, const SourceCluster& source, GroupsById groups,
+                         bool is_complete) {
+  constexpr int32_t kBusyRounds = 60;
+  link_ = std::move(link);
+  mirror_names_.clear();
+  partitions_.clear();
+  for (const auto& [topic, mirror] : link_->mirrors) {
+    const Result<const SourceTopic*> found = find_source_topic(source, mirror);
+    if (!found || !mirror.is_fetched()) continue;
+    mirror_names_[mirror.source_topic] = topic;
+    const auto count = std::min<int64_t>(mirror.partition_count, std::ssize((*found)->leaders));
+    for (int32_t index = 0; index < count; ++index)
+      partitions_.push_back({mirror.source_topic, PartitionIndex(index)});
+  }
+  for (auto& [group, rounds] : busy_rounds_) --rounds;
+  std::erase_if(busy_rounds_, [](const auto& each) { return each.second == 0; });
+  for (auto& [id, group] : groups) {
+    std::erase_if(group.offsets,
+                  [this](const auto& each) { return mirror_of(each.first) == nullptr; });
+    const auto before = groups_.find(id);
+    if (!moved_.contains(id) || before == groups_.end()) continue;
+    for (const auto& [partition, committed] : group.offsets)
+      if (const auto then = before->second.offsets.find(partition);
+          then != before->second.offsets.end() && then->second != committed)
+        busy_rounds_[id] = kBusyRounds;
+  }
+  std::erase_if(groups, [](const auto& each) { return each.second.offsets.empty(); });
+  groups_ = std::move(groups);
+  if (!is_complete) return;
+  const auto is_gone = [this](const auto& each) { return !groups_.contains(each.first); };
+  std::erase_if(moved_, is_gone);
+  std::erase_if(held_, is_gone);
+  std::erase_if(sent_,
+                [this](const auto& each) { return !groups_.contains(std::get<0>(each.first)); });
+}
+
+const Mirror* OffsetLedger::mirror_of(const TopicPartition& source) const {
+  const auto topic = mirror_names_.find(source.topic);
+  return topic == mirror_names_.end() ? nullptr : &link_->mirrors.at(topic->second);
+}
+
+const PartitionProgress* OffsetLedger::find(const TopicPartition& source,
+                                            const LinkProgress& progress) const {
+  const Mirror* mirror = mirror_of(source);
+  return mirror == nullptr ? nullptr : progress.find(*mirror, source.partition.value);
+}
+
+bool OffsetLedger::has_changes() const {
+  for (const auto& [id, group] : groups_) {
+    for (const auto& [partition, committed] : group.offsets) {
+      const auto sent = sent_.find({id, mirror_of(partition)->id, partition.partition.value});
+      if (sent == sent_.end() || sent->second != committed) return true;
+    }
+  }
+  return !moved_.empty();
+}
+
+bool OffsetLedger::awaits(const SourceOffsets& ends, const LinkProgress& progress) const {
+  return std::ranges::any_of(ends, [&](const auto& each) {
+    const PartitionProgress* local = find(each.first, progress);
+    return local != nullptr && local->high_watermark < each.second.value &&
+           local->phase <= PartitionPhase::copying && local->lag_ms < kEndsWaitMax.to_millis();
+  });
+}
+
+OffsetLedger::Offsets OffsetLedger::released(const std::string& group, const SourceOffsets& ends,
+                                             const LinkProgress& progress) {
+  const auto is_reached = [&](const auto& end) {
+    const PartitionProgress* local = find(end.first, progress);
+    return mirror_of(end.first) == nullptr ||
+           (local != nullptr && local->high_watermark >= end.second.value);
+  };
+  Held latest{groups_.at(group).offsets, {}};
+  const std::string prefix = group + "-";
+  for (auto at = ends.lower_bound({prefix, PartitionIndex(0)});
+       at != ends.end() && at->first.topic.starts_with(prefix); ++at) {
+    const std::string& topic = at->first.topic;
+    if ((topic.ends_with("-changelog") || topic.ends_with("-repartition")) && !is_reached(*at))
+      latest.ends.insert(*at);
+  }
+  if (latest.ends.empty()) {
+    held_.erase(group);
+    return latest.offsets;
+  }
+  Held& held = held_[group];
+  return std::ranges::all_of(held.ends, is_reached) ? std::exchange(held, latest).offsets
+                                                    : Offsets();
+}
+
+std::vector<CopiedGroup> OffsetLedger::plan(const SourceOffsets& ends, const LinkProgress& progress,
+                                            bool resends) {
+  std::vector<CopiedGroup> planned;
+  for (const auto& [id, group] : groups_) {
+    CopiedGroup copied{id, {}, group.is_share()};
+    for (auto [partition, committed] : released(id, ends, progress)) {
+      const PartitionProgress* local = find(partition, progress);
+      if (local == nullptr || local->phase != PartitionPhase::copying) continue;
+      committed.offset = std::min(committed.offset, local->high_watermark);
+      const auto sent = sent_.find({id, mirror_of(partition)->id, partition.partition.value});
+      const bool is_known = sent != sent_.end();
+      if (!resends && !moved_.contains(id) && is_known && sent->second == committed) continue;
+      copied.offsets.push_back({mirror_names_.at(partition.topic), partition.partition.value,
+                                committed.offset, committed.metadata,
+                                is_known ? sent->second.offset : -1});
+    }
+    if (!copied.offsets.empty()) planned.push_back(std::move(copied));
+  }
+  return planned;
+}
+
+Status OffsetLedger::on_written(const std::vector<CopiedGroup>& sent, const OrderResults& results) {
+  const auto set_of = [](const std::vector<int32_t>& indexes) {
+    return std::set(indexes.begin(), indexes.end());
+  };
+  const std::set<int32_t> failed = set_of(results.failed_groups),
+                          kept = set_of(results.kept_groups),
+                          overtaken = set_of(results.overtaken_groups);
+  Status status;
+  int32_t index = -1;
+  for (const CopiedGroup& group : sent) {
+    const std::string& id = group.group;
+    if (failed.contains(++index)) {
+      status = Error{ErrorCode::COORDINATOR_NOT_AVAILABLE,
+                     "The coordinator of group " + id + " in this cluster is not ready."};
+      continue;
+    }
+    MovedGroup moved{
+        {}, overtaken.contains(index) || groups_.at(id).has_members || busy_rounds_.contains(id)};
+    for (const CopiedOffset& each : group.offsets) {
+      moved.topics.insert(each.topic);
+      sent_[{id, link_->mirrors.at(each.topic).id, each.partition}] = {each.offset, each.metadata};
+    }
+    moved_.erase(id);
+    if (kept.contains(index)) moved_[id] = std::move(moved);
+  }
+  return status;
+}
+
+std::vector<std::string> OffsetLedger::active_groups(const std::vector<std::string>& topics) const {
+  const std::set<std::string> concerned(topics.begin(), topics.end());
+  const auto is_concerned = [&](const auto& each) {
+    return concerned.contains(mirror_names_.at(each.first.topic));
+  };
+  std::vector<std::string> found;
+  for (const auto& [id, group] : groups_)
+    if (group.has_members && std::ranges::any_of(group.offsets, is_concerned)) found.push_back(id);
+  return found;
+}
+
+}  // namespace quokka::links

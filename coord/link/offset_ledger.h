@@ -1,0 +1,81 @@
+// Decides which group offsets of the source a link writes, and when. PURE.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+#include "coord/link/protection.h"
+#include "coord/link/source_cluster.h"
+
+namespace quokka::links {
+
+struct SourceGroup {
+  struct Committed {
+    int64_t offset = -1;
+    std::string metadata;
+    bool operator==(const Committed&) const = default;
+  };
+  std::string protocol_type{};
+  bool has_members = false;
+  std::map<TopicPartition, Committed> offsets{};  // of a share group: its start offsets
+
+  bool is_share() const { return protocol_type == "share"; }
+};
+using GroupsById = std::map<std::string, SourceGroup>;
+
+// An application's input offsets should not get ahead of its mirrored output, or a failover would
+// lose results. So a round reads the offsets, then the ends of the source's partitions, and writes
+// the offsets once those ends are mirrored. A mirror that lags holds back only the Kafka Streams
+// application that owns it. No offset is ever above the mirror's high watermark.
+//
+// OffsetSync owns it, and calls the methods of a round in the order of their declarations.
+class OffsetLedger {
+ public:
+  static constexpr Duration kEndsWaitMax = Duration::seconds(5);
+
+  // With `is_complete`, a group that is missing has been deleted.
+  void begin(LinkPtr link, const SourceCluster& source, GroupsById groups, bool is_complete);
+  // The groups that have offsets on the mirrors, with only those offsets.
+  const GroupsById& groups() const { return groups_; }
+  const std::vector<TopicPartition>& partitions() const { return partitions_; }
+  bool has_changes() const;
+  bool awaits(const SourceOffsets& ends, const LinkProgress& progress) const;
+  // With `resends`, the result also has unchanged offsets, which may have been deleted here.
+  std::vector<CopiedGroup> plan(const SourceOffsets& ends, const LinkProgress& progress,
+                                bool resends);
+  // Fails if the coordinator of a group was not ready.
+  Status on_written(const std::vector<CopiedGroup>& sent, const OrderResults& results);
+
+  const std::map<std::string, MovedGroup>& moved_groups() const { return moved_; }
+  // Returns the groups that have members in the source, and offsets on one of these mirrors.
+  std::vector<std::string> active_groups(const std::vector<std::string>& topics) const;
+
+ private:
+  using Offsets = std::map<TopicPartition, SourceGroup::Committed>;
+  // The group, the mirror's id and the partition.
+  using Key = std::tuple<std::string, Uuid, int32_t>;
+  struct Held {
+    Offsets offsets;
+    SourceOffsets ends;
+  };
+
+  const Mirror* mirror_of(const TopicPartition& source) const;
+  const PartitionProgress* find(const TopicPartition& source, const LinkProgress& progress) const;
+  // Returns the newest offsets of the group that its internal topics have caught up with.
+  Offsets released(const std::string& group, const SourceOffsets& ends,
+                   const LinkProgress& progress);
+
+  LinkPtr link_;
+  std::map<std::string, std::string> mirror_names_;  // by the source's name
+  std::vector<TopicPartition> partitions_;
+  GroupsById groups_;
+  std::map<Key, SourceGroup::Committed> sent_;
+  std::map<std::string, Held> held_;
+  std::map<std::string, MovedGroup> moved_;
+  // For how many more rounds a group counts as in use in the source, after a commit there.
+  std::map<std::string, int32_t> busy_rounds_;
+};
+
+}  // namespace quokka::links
