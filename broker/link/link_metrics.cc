@@ -1,6 +1,7 @@
 #include "broker/link/link_metrics.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 namespace quokka::links {
@@ -32,7 +33,9 @@ void LinkMetrics::set_progress(const Link& link, const std::vector<MirrorProgres
         ++figures.stopped;
     }
   }
+  const auto bytes_in = registry_.shared_meter(kLinkFamily, kBytesInMetric, {{"link", link.name}});
   const MutexLock lock(mutex_);
+  links_[link.name].bytes_in = bytes_in;
   links_[link.name].topics = std::move(topics);
 }
 
@@ -51,6 +54,24 @@ void LinkMetrics::keep_only(const LinkTable& links) {
   }
   for (const std::string& link : removed)
     registry_.remove_series(kLinkFamily, kBytesInMetric, {{"link", link}});
+}
+
+MetricHistory::Mirroring LinkMetrics::totals(MonoTime now) const {
+  MetricHistory::Mirroring all{now};
+  std::vector<int64_t> lags, ages;
+  const MutexLock lock(mutex_);
+  for (const auto& [link, figures] : links_) {
+    if (figures.bytes_in) all.bytes += figures.bytes_in->count();
+    if (!figures.report) continue;
+    const size_t earlier = ages.size();
+    for (const MirrorReport& mirror : figures.report->mirrors)
+      if (mirror.protection.risk != Risk::promoted) ages.push_back(mirror.protection.age_ms);
+    if (ages.size() > earlier) lags.push_back(figures.report->lag_records);
+  }
+  if (ages.empty()) return all;
+  if (std::ranges::min(lags) >= 0) all.lag_records = std::reduce(lags.begin(), lags.end());
+  if (std::ranges::min(ages) >= 0) all.recovery_point_ms = std::ranges::max(ages);
+  return all;
 }
 
 void LinkMetrics::collect(MetricSink& sink) const {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/metrics/history.h"
 #include "broker/metrics/registry.h"
 #include "coord/link/command.h"
 #include "protocol/base/mutex.h"
@@ -27,6 +28,7 @@ class LinkMetrics {
   void set_report(const std::string& link, std::optional<LinkReport> report);
   // Removes the series of all other links.
   void keep_only(const LinkTable& links);
+  MetricHistory::Mirroring totals(MonoTime now) const;
 
  private:
   struct TopicFigures {
@@ -36,6 +38,7 @@ class LinkMetrics {
   struct LinkFigures {
     std::map<std::string, TopicFigures> topics;
     std::optional<LinkReport> report;
+    std::shared_ptr<Meter> bytes_in;
   };
 
   void collect(MetricSink& sink) const EXCLUDES(mutex_);

@@ -4,6 +4,7 @@
 
 #include "broker/link/link_coordinator.h"
 #include "broker/link/local_mirrors.h"
+#include "broker/metrics/traffic.h"
 #include "coord/controller/runner.h"
 #include "coord/link/link_json.h"
 #include "coord/link/link_report.h"
@@ -95,6 +96,8 @@ void LinkSubsystem::tick() {
   if (!parts_->metric_updates.is_due(context_.loop().now())) return;
   parts_->mirrors.update_metrics();
   if (parts_->coordinator) parts_->coordinator->update_metrics(parts_->metrics);
+  context_.services().get<Traffic>().history().set_mirroring(
+      parts_->metrics.totals(context_.loop().now()));
 }
 
 void LinkSubsystem::find_problems(const Question& question, Function<void(Problems)> done) {

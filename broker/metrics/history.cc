@@ -25,7 +25,10 @@ constexpr std::array kColumnNames{"at_ms",
                                   "cpu_percent",
                                   "memory_bytes",
                                   "disk_bytes",
-                                  "disk_free_bytes"};
+                                  "disk_free_bytes",
+                                  "mirrored_bytes_in",
+                                  "mirror_lag_records",
+                                  "recovery_point_seconds"};
 
 constexpr float kNothing = std::numeric_limits<float>::quiet_NaN();
 
@@ -36,6 +39,16 @@ MedianAndTail times_of(const Timing& timing) {
   const Timing::Summary summary = timing.summary();
   if (summary.max <= 0) return {};
   return {static_cast<float>(summary.percentiles[0]), static_cast<float>(summary.percentiles[4])};
+}
+
+// Totals that were not updated are unknown. The bytes decrease when a link is deleted.
+std::array<float, 3> mirroring_columns(const MetricHistory::Mirroring& before,
+                                       const MetricHistory::Mirroring& now) {
+  if (now.at <= before.at) return {kNothing, kNothing, kNothing};
+  const auto known = [](int64_t value) { return value < 0 ? kNothing : static_cast<float>(value); };
+  const float seconds = static_cast<float>((now.at - before.at).us) / 1e6F;
+  return {known(static_cast<int64_t>(now.bytes - before.bytes)) / seconds, known(now.lag_records),
+          known(now.recovery_point_ms) / 1000};
 }
 
 // Rounds to three significant digits, which is enough for a chart and cuts the JSON to a third.
@@ -85,6 +98,9 @@ void MetricHistory::sample(MonoTime now, WallTime wall, const MachineUse& use) {
     counts_[i] = count;
   }
   const MedianAndTail produce = times_of(produce_), fetch = times_of(fetch_);
+  MutexLock lock(mutex_);
+  const auto [mirrored, lag, recovery_point] = mirroring_columns(sampled_mirroring_, mirroring_);
+  sampled_mirroring_ = mirroring_;
   const std::array rest{produce.median,
                         produce.tail,
                         fetch.median,
@@ -92,18 +108,25 @@ void MetricHistory::sample(MonoTime now, WallTime wall, const MachineUse& use) {
                         rate_of((use.process.cpu_seconds - cpu_seconds_) * 100),
                         static_cast<float>(use.process.resident_bytes),
                         static_cast<float>(use.disk_bytes),
-                        static_cast<float>(use.disk_free_bytes)};
+                        static_cast<float>(use.disk_free_bytes),
+                        mirrored,
+                        lag,
+                        recovery_point};
   static_assert(kRates + rest.size() == kColumns);
   std::ranges::copy(rest, made.values.begin() + kRates);
   cpu_seconds_ = use.process.cpu_seconds;
   counted_at_ = now;
   if (!has_begun_.exchange(true)) return;
-  MutexLock lock(mutex_);
   samples_.push_back(made);
   if (samples_.size() > kSamplesMax) samples_.erase(samples_.begin());
   const WallTime expired{wall.ms - kInterval.to_millis() * static_cast<int64_t>(kSamplesMax)};
   for (auto& [broker, copy] : copies_) copy = samples_after(copy, expired);
   std::erase_if(copies_, [](const auto& each) { return each.second.empty(); });
+}
+
+void MetricHistory::set_mirroring(const Mirroring& totals) {
+  MutexLock lock(mutex_);
+  mirroring_ = totals;
 }
 
 std::string MetricHistory::json(WallTime after) const { return json_of(samples(after)); }

@@ -25,7 +25,7 @@ class MetricHistory {
   static constexpr Duration kInterval = Duration::seconds(10);
   static constexpr size_t kSamplesMax = 360;
   static constexpr size_t kCopiesMax = 16;  // brokers; the copy that ends earliest is dropped
-  static constexpr size_t kRates = 5, kColumns = kRates + 8;
+  static constexpr size_t kRates = 5, kColumns = kRates + 11;
 
   struct Sample {
     WallTime at;
@@ -40,12 +40,22 @@ class MetricHistory {
     double disk_bytes = 0, disk_free_bytes = 0;  // of the log directory with the least space left
   };
 
+  // The totals of all links. Only the controller knows the lag and the recovery point.
+  struct Mirroring {
+    MonoTime at{};
+    uint64_t bytes = 0;                                // that this broker has fetched up to `at`
+    int64_t lag_records = -1, recovery_point_ms = -1;  // -1: unknown
+  };
+
   // `registry` must outlive this object.
   explicit MetricHistory(Registry& registry);
 
   // Must be called every kInterval, by one thread at a time. The first call only records a
   // baseline.
   void sample(MonoTime now, WallTime wall, const MachineUse& use) EXCLUDES(mutex_);
+
+  // Any thread. The next sample uses the latest totals.
+  void set_mirroring(const Mirroring& totals) EXCLUDES(mutex_);
 
   // Any thread. Returns the samples taken after `after`, oldest first. A value is null if there was
   // nothing to measure.
@@ -79,8 +89,10 @@ class MetricHistory {
   MonoTime counted_at_;
   std::array<uint64_t, kRates> counts_{};
   double cpu_seconds_ = 0;
+  Mirroring sampled_mirroring_;
 
   mutable Mutex mutex_;
+  Mirroring mirroring_ GUARDED_BY(mutex_);
   Samples samples_ GUARDED_BY(mutex_);
   ByBroker copies_ GUARDED_BY(mutex_);  // no entry is empty
 };

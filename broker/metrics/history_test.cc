@@ -64,6 +64,18 @@ TEST_F(HistoryTest, ATimeThatNobodyMeasuredIsNull) {
   EXPECT_NEAR(last("produce_ms_p99").to_number<double>(), 5, 0.1);
 }
 
+TEST_F(HistoryTest, UnknownAndOutdatedTotalsOfLinksAreNull) {
+  history_.set_mirroring({now_, 1000});
+  sample();
+  history_.set_mirroring({now_, 6000, -1, 2500});
+  sample();
+  EXPECT_EQ(last("mirrored_bytes_in"), 500);
+  EXPECT_TRUE(last("mirror_lag_records").is_null());
+  EXPECT_EQ(last("recovery_point_seconds"), 2.5);
+  sample();
+  EXPECT_TRUE(last("recovery_point_seconds").is_null());
+}
+
 TEST_F(HistoryTest, KeepsAnHourAndTellsWhatIsNew) {
   for (size_t i = 0; i < MetricHistory::kSamplesMax + 10; ++i) sample();
   const boost::json::array all = samples();

@@ -41,8 +41,8 @@ constexpr std::array<HarmWording, 5> kHarmWordings{{
     {"follower-silent", Severity::warning,
      "may delay writes with acks=all, because an in-sync follower does not respond",
      "may delay writes with acks=all, because an in-sync follower does not respond"},
-    {"under-replicated", Severity::warning, "is under-replicated, but can be read and written",
-     "are under-replicated, but can be read and written"},
+    {"under-replicated", Severity::warning, "is under-replicated, but still available",
+     "are under-replicated, but still available"},
 }};
 
 size_t affected_partitions(const std::vector<AffectedTopic>& topics) {

@@ -97,7 +97,7 @@ TEST_F(OutageTest, LogsMetricsAndTheDashboardTellWhatHappened) {
   EXPECT_TRUE(shows("#health.error #verdict", "Broker 3 is down"));
   EXPECT_TRUE(shows("#health .effects .error", "cannot be read or written: scratch"));
   EXPECT_TRUE(shows("#health .effects .error", "reject writes with acks=all: payments"));
-  EXPECT_TRUE(shows("#health .effects .warning", "can be read and written: clicks"));
+  EXPECT_TRUE(shows("#health .effects .warning", "still available: clicks"));
   EXPECT_TRUE(shows("#topics tr.broken", "3 rejecting acks=all"));
   EXPECT_TRUE(shows("#brokers tr.broken", "Broker 3 down\t" + cluster().address(3)));
   EXPECT_TRUE(shows("#groups", "≥ 270"));
@@ -144,7 +144,7 @@ TEST_F(SuspectTest, TheDashboardShowsTheSuspectItsWitnessesAndTheFailover) {
   cluster().broker(3).pause();
   open(1);
   EXPECT_TRUE(shows("#verdict", "Broker 3 is suspected to have failed"));
-  EXPECT_TRUE(shows("#health .effects .warning", "can be read and written: clicks"));
+  EXPECT_TRUE(shows("#health .effects .warning", "still available: clicks"));
   EXPECT_TRUE(shows("#brokers tr.broken", "Broker 3 suspected"));
   EXPECT_TRUE(shows("#findings", "Failover in the last hour: broker 3"));
 
