@@ -100,6 +100,7 @@ struct MirrorReport {
   std::optional<Promotion> promotion{};
   Protection protection{};
   Uuid reversed_id{};
+  bool is_reversed = false;
   std::vector<std::string> origins{};
 };
 

@@ -90,7 +90,7 @@ FIELDS(LinkGap, FIELD(kind), FIELD(topic), FIELD(cause), FIELD(advice))
 FIELDS(MirrorReport, FIELD(topic), FIELD(source_topic), FIELD(id), FIELD(topic_id),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(lag_records),
        FIELD(lag_ms), FIELD(problem), FIELD(partitions), FIELD(end_offsets), FIELD(promotion),
-       FIELD(protection), FIELD(reversed_id), FIELD(origins))
+       FIELD(protection), FIELD(is_reversed), FIELD(reversed_id), FIELD(origins))
 FIELDS(SyncReport, FIELD(name), FIELD(age_ms), FIELD(error), FIELD(has_succeeded))
 FIELDS(LinkReport, FIELD(name), FIELD(state), FIELD(options), FIELD(source_cluster_id),
        FIELD(security), FIELD(lag_records), FIELD(lag_ms), FIELD(mirrors), FIELD(syncs),

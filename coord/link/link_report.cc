@@ -110,6 +110,7 @@ LinkReport stored_report_of(const Link& link) {
                      is_adopting ? "adopting" : kStates[static_cast<size_t>(mirror.state)],
                      mirror.partition_count});
     added.reversed_id = mirror.reversed_id;
+    added.is_reversed = mirror.is_reversed;
     added.origins = mirror.origins;
     if (mirror.state != MirrorState::promoted) continue;
     added.end_offsets = mirror.fork_offsets;
