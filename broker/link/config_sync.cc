@@ -88,6 +88,7 @@ Async<Status> ConfigSync::run() {
 Async<Status> ConfigSync::copy_topic_configs(bool is_complete) {
   const LinkPtr link = control_.link();
   std::vector<std::string> topics, sources;
+  if (is_complete || last_topic_.empty()) last_pass_ = std::exchange(pass_, {});
   auto at = link->mirrors.upper_bound(is_complete ? "" : last_topic_);
   for (; at != link->mirrors.end() && (is_complete || topics.size() < kConfigsPerRunMax); ++at) {
     if (!follows_source(at->second, control_.facts().progress)) continue;
@@ -111,7 +112,9 @@ Async<Status> ConfigSync::copy_topic_configs(bool is_complete) {
         find_source_topic(*source, mirror))
       writes.push_back(write_topic_configs(control_, topic, configs.at(mirror.source_topic)));
   }
-  co_return co_await first_error(writes);
+  const Status status = co_await first_error(writes);
+  if (pass_) pass_ = status;
+  co_return pass_ && !last_topic_.empty() ? last_pass_ : pass_;
 }
 
 Async<Status> ConfigSync::copy_group_configs() {

@@ -29,6 +29,8 @@ class ConfigSync {
   const OffsetLedger& offsets_;
   bool is_next_complete_ = false;
   std::string last_topic_;
+  Status pass_,
+      last_pass_;  // the first error of this pass over all mirrors, and of the previous one
   std::map<std::string, Properties> group_configs_;  // as last written
 };
 

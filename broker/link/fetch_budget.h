@@ -30,10 +30,11 @@ class FetchBudget {
 
   // No fetch may be sent before this time.
   MonoTime free_at() const { return paid_until_; }
-  int32_t response_bytes(int64_t wanted) const {
+  int32_t response_bytes(int64_t wanted, bool is_throttled = true) const {
     int64_t bytes =
         std::min({wanted, source_limit_, std::max(kSlowResponseBytes, memory_ / lanes_)});
-    if (throttle_ > 0) bytes = std::min(bytes, std::max<int64_t>(1024, throttle_ / lanes_));
+    if (throttle_ > 0 && is_throttled)
+      bytes = std::min(bytes, std::max<int64_t>(1024, throttle_ / lanes_));
     return static_cast<int32_t>(bytes);
   }
   void on_fetched(int64_t bytes, MonoTime now) {

@@ -80,6 +80,7 @@ MirroredPartitionPtr LinkFetcher::adopt(const PartitionPtr& replica, const Mirro
   const bool is_stopped =
       std::ranges::binary_search(mirror.stopped_partitions, replica->name().partition.value);
   partition->follows_deletions = link_->options.follows_deletions;
+  partition->is_on_trial = mirror.is_on_trial();
   partition->stored_stop = is_stopped ? mirror.stop_reason : "";
   const bool is_wanted =
       mirror.is_fetched() && !mirror.is_paused && !is_stopped && link_->state != LinkState::paused;
@@ -119,12 +120,8 @@ void LinkFetcher::place(const MirroredPartitionPtr& partition) {
   if (partition->cursor.step() == Step::detached)
     partition->fail({ErrorCode::OFFSET_OUT_OF_RANGE, partition->cursor.reason()}, now);
   const Step step = partition->cursor.step();
-  // Skipped records may include an abort marker, so the records before them are deleted first.
-  const bool skips =
-      (step == Step::copy || step == Step::fill) && partition->cursor.offset() > partition->log_end;
-  if (skips && partition->follows_deletions && partition->followed_start < partition->log_end &&
-      partition->lane == nullptr)
-    return;
+  if (partition->is_on_trial && partition->cursor.may_append()) return partition->on_progress();
+  if (partition->awaits_deletion() && partition->lane == nullptr) return;
   const bool may_copy = partition->is_wanted && step == Step::copy && partition->route &&
                         !partition->awaits_followers();
   if (partition->lane != nullptr && !may_copy) partition->lane->remove(*partition);
@@ -157,7 +154,7 @@ void LinkFetcher::follow_start(MirroredPartition& partition) const {
   const bool is_held = context_.services().get<LogDirectories>().deletion_hold().holds_retention();
   const Offset start = link_->options.follows_deletions && !is_held ? partition.source_start
                                                                     : partition.first_offset;
-  if (start > partition.followed_start && partition.is_wanted &&
+  if (start > partition.followed_start && partition.is_wanted && !partition.is_on_trial &&
       (partition.cursor.is_proven() || partition.cursor.step() == MirrorCursor::Step::fill))
     partition.followed_start = partition.log.raise_start(start);
 }

@@ -46,6 +46,9 @@ Async<Status> check_source(NodeContext& context, SetupPlan& plan) {
   if (!brokers) co_return brokers.error();
   const auto their_links = co_await read_source_links(source);
   if (Status planned = plan.plan_topics(their_links); !planned) co_return planned;
+  if (plan.adopts() && !std::ranges::all_of(*brokers, &OrderResults::is_current))
+    co_return invalid_request(
+        "A broker runs Quokka 0.4.0, which cannot adopt a topic. Upgrade it.");
   const auto tails = co_await check_tails(context, link.name, plan.forks());
   if (!tails) co_return tails.error();
   std::ranges::copy(*tails, std::back_inserter(plan.report().steps));
@@ -110,16 +113,22 @@ Async<Result<LinksReport>> fence_topics(NodeContext& context, LinkStore& store,
   if (!store.find(command.name) && (!fences || store.links().size() >= kLinksMax))
     co_return no_such_link(command.name);
   LinksReport report;
+  bool has_source = false;
   const LinkStore::Edit edit = [&](std::optional<Link>& stored) -> Status {
     Link link = stored.value_or(Link{command.name, LinkState::ended});
     const auto topics = change_fence(link, command, *context.view().get(), store.links());
     if (!topics) return topics.error();
     report.selected_topics = *topics;
+    has_source = !link.source_cluster_id.empty();
     if (command.is_executed) stored = std::move(link);
     return {};
   };
   const Status status = co_await store.edit(command.name, edit);
   if (!status) co_return status.error();
+  if (report.selected_topics.empty() && !command.is_repeated && has_source)
+    co_return invalid_request(
+        "The link fences no such topic in this cluster. For `unfence`, --bootstrap-server names "
+        "the source.");
   if (!report.selected_topics.empty())
     report.steps.push_back(
         (fences ? "Reject writes to these topics: " : "Take writes to these topics again: ") +

@@ -14,7 +14,8 @@ namespace {
 
 constexpr Duration kSupervisorTick = Duration::millis(250), kPollInterval = Duration::seconds(5);
 constexpr Duration kPromotionPollInterval = Duration::seconds(1), kFreshFor = Duration::millis(200);
-constexpr Duration kSyncRetryMax = Duration::seconds(2);
+constexpr Duration kSyncRetryMax = Duration::seconds(2),
+                   kReversedWatchInterval = Duration::seconds(30);
 // A failover must not depend on the source.
 constexpr Duration kSourceCheckMax = Duration::seconds(3);
 
@@ -55,8 +56,11 @@ void LinkSupervisor::tick() {
     spawn(scope_, control_.poll(), [this](bool) { is_polling_ = false; });
   if (std::ranges::any_of(syncs(), [](const SyncReport& each) { return !each.error.empty(); }))
     interval = std::min(interval, kSyncRetryMax);
-  if (link->options == synced_options_ && now - synced_at_ < interval) return;
+  if (link->options == synced_options_ && link->state == synced_state_ &&
+      now - synced_at_ < interval)
+    return;
   synced_at_ = now;
+  synced_state_ = link->state;
   synced_options_ = link->options;
   run_syncs();
 }
@@ -64,7 +68,13 @@ void LinkSupervisor::tick() {
 void LinkSupervisor::run_syncs() {
   const LinkPtr link = control_.link();
   deletion_task_.run_if_idle();
-  watch_task_.run_if_idle();
+  const bool may_split = std::ranges::any_of(link->mirrors, [](const auto& each) {
+    return each.second.state == MirrorState::promoted && !each.second.is_reversed;
+  });
+  if (may_split || synced_at_ - watched_at_ > kReversedWatchInterval) {
+    watched_at_ = synced_at_;
+    watch_task_.run_if_idle();
+  }
   const auto run_if = [&](bool is_wanted, SyncTask& task) {
     if (is_wanted && link->state == LinkState::active)
       task.run_if_idle();
@@ -112,7 +122,8 @@ Async<Result<LinksReport>> LinkSupervisor::run(const LinkCommand& command) {
     if (!checked) co_return checked.error();
   }
   const bool may_add_mirrors = action == LinkAction::create || action == LinkAction::alter ||
-                               action == LinkAction::reverse || action == LinkAction::revert;
+                               action == LinkAction::reverse || action == LinkAction::revert ||
+                               (action == LinkAction::resume && command.is_repeated);
   Result<LinksReport> result = LinksReport();
   if (action == LinkAction::promote)
     result = co_await promoter_.run(command);

@@ -44,7 +44,8 @@ class LinkSupervisor {
   SyncTask topic_task_, config_task_, offset_task_, acl_task_, deletion_task_, watch_task_;
   Promoter promoter_;
   bool is_polling_ = false;
-  MonoTime synced_at_;
+  MonoTime synced_at_, watched_at_;
+  LinkState synced_state_ = LinkState::active;
   LinkOptions synced_options_;  // A change of the options takes effect at once.
   Scope scope_;
 };

@@ -11,13 +11,12 @@ namespace {
 
 constexpr int64_t kProbeBytesMax = 16 << 20;
 
-// A response without records may only mean that a read from remote storage was slow.
-constexpr int32_t kProbeMissesMin = 3;
-
 int32_t probe_bytes(const ComparedRange& range, int32_t misses) {
   const int64_t expected = std::min<int64_t>(range.limit - range.from, 64) * (16 << 10);
   return static_cast<int32_t>(std::min(kProbeBytesMax, expected << std::min(2 * misses, 16)));
 }
+
+bool is_long(const ComparedRange& range) { return range.limit - range.from > 1; }
 
 MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const MirrorFacts& facts,
                                     MonoTime now) {
@@ -32,7 +31,8 @@ MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const Mi
           facts.has_open_transactions,
           partition.is_outdated(config, now),
           facts.compacted_end,
-          is_purged};
+          is_purged,
+          facts.log_start};
 }
 
 }  // namespace
@@ -120,10 +120,11 @@ Async<bool> MirrorChecker::compare_all(std::string broker) {
   while (!waiting.empty()) {
     // An adoption reads whole topics, so it obeys the link's throttle.
     const Duration wait = std::min(budget_.free_at() - scope_.loop().now(), Duration::seconds(1));
-    if (wait > Duration()) co_await pause_for(scope_.loop(), wait);
+    if (wait > Duration() && is_long(waiting.front().range))
+      co_await pause_for(scope_.loop(), wait);
     auto end = waiting.begin();
-    for (int64_t room = budget_.response_bytes(kProbeBytesMax); end != waiting.end() && room > 0;
-         ++end)
+    for (int64_t room = budget_.response_bytes(kProbeBytesMax, is_long(end->range));
+         end != waiting.end() && room > 0; ++end)
       room -= probe_bytes(end->range, end->partition->probe_misses);
     const Items items(waiting.begin(), end);
     waiting.erase(waiting.begin(), end);
@@ -145,9 +146,9 @@ Async<bool> MirrorChecker::compare(Items items) {
     topics.push_back({item.partition->source.topic, {}, {&entry, 1}});
   }
   FetchRequest request;
-  request.max_wait_ms = 500;
+  request.max_wait_ms = 500 << std::min(items.front().partition->probe_misses, 4);
   request.min_bytes = 1;
-  request.max_bytes = budget_.response_bytes(kProbeBytesMax);
+  request.max_bytes = budget_.response_bytes(kProbeBytesMax, is_long(items.front().range));
   request.topics = topics;
   const HostPort broker = items.front().route.address;
   Result<int16_t> version = co_await source_.prepare(broker, ApiKey::FETCH);
@@ -188,13 +189,16 @@ Async<bool> MirrorChecker::compare(Items items) {
 // Only the first partition of a request gets a batch of any size, or from remote storage.
 Async<bool> MirrorChecker::compare_fetched(const Item& item, bool is_first, Bytes fetched) {
   MirroredPartition& partition = *item.partition;
-  if (!BatchCursor(fetched).next() && (++partition.probe_misses < kProbeMissesMin || !is_first)) {
-    finish(item, {});
+  if (!BatchCursor(fetched).next()) {
+    // Compaction keeps a log's last batch, so a read from remote storage has been too slow.
+    partition.probe_misses = std::min(partition.probe_misses + 1, 8);
+    finish(item, is_first ? source_error(ErrorCode::OFFSET_NOT_AVAILABLE,
+                                         "partition " + partition.source.str())
+                          : Status());
     co_return true;
   }
   partition.probe_misses = 0;
-  if (item.range.limit - item.range.from > 1)
-    budget_.on_fetched(std::ssize(fetched), scope_.loop().now());
+  if (is_long(item.range)) budget_.on_fetched(std::ssize(fetched), scope_.loop().now());
   auto work = [log = partition.log, range = item.range,
                theirs = std::vector(fetched.begin(), fetched.end())] {
     const auto ours =

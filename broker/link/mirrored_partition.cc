@@ -101,6 +101,11 @@ void MirroredPartition::follow_high_watermark() {
   lag.on_position(position());
 }
 
+bool MirroredPartition::awaits_deletion() const {
+  return cursor.may_append() && cursor.offset() > log_end && follows_deletions &&
+         followed_start < log_end;
+}
+
 bool MirroredPartition::is_sealed(const MirrorFacts& facts) const {
   return seal && !seal->needs_era && facts.is_replicated;
 }
@@ -145,7 +150,12 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   if (is_lasting)
     return in(detaches(*problem_) ? PartitionPhase::detached : PartitionPhase::stalled,
               problem_->message);
-  if (!cursor.is_proven()) return in(PartitionPhase::checking);
+  if (is_on_trial && cursor.may_append()) return in(PartitionPhase::copying);
+  if (awaits_deletion() && told.silent_ms > 0)
+    return in(
+        PartitionPhase::stalled,
+        "It must skip records, but cannot delete its earlier ones yet. `quokka explain` says why.");
+  if (!cursor.is_proven() || awaits_deletion()) return in(PartitionPhase::checking);
   if (unreplicated_bytes_ > kUnreplicatedBytesMax && told.silent_ms > 0)
     return in(PartitionPhase::stalled, "Its replicas in this cluster do not commit its records.");
   return in(PartitionPhase::copying);

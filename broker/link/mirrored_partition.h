@@ -38,6 +38,8 @@ struct MirroredPartition {
   void on_appended(const MirrorFacts& facts, int64_t bytes);
   // True while the followers lack so much that copying on would push them out of the ISR.
   bool awaits_followers();
+  // Skipped records may include an abort marker, so the records before them are deleted first.
+  bool awaits_deletion() const;
   bool is_outdated(const LogConfig& config, MonoTime now) const;
   Offset position() const { return std::max(high_watermark_, source_start); }
   PartitionProgress progress(MonoTime now);
@@ -80,6 +82,7 @@ struct MirroredPartition {
   std::string stored_stop;  // the reason, if ZooKeeper lists the partition as stopped
   bool is_sealing = false;
   bool follows_deletions = false;
+  bool is_on_trial = false;  // An adopted topic stays unchanged until all its partitions are equal.
   std::optional<Seal> seal;
 
  private:

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <algorithm>
+#include "broker/config/kafka4_features.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/link/broker_orders.h"
 #include "broker/link/source_groups.h"
@@ -28,7 +29,7 @@ Async<Status> OffsetSync::run() {
   std::vector<std::string> topics;
   std::set<std::string> stable;
   for (const auto& [topic, mirror] : link->mirrors) {
-    if (!mirror.is_fetched() || mirror.is_paused) continue;
+    if (!mirror.is_fetched()) continue;
     topics.push_back(mirror.source_topic);
     if (promoted.contains(topic)) stable.insert(mirror.source_topic);
   }
@@ -41,23 +42,42 @@ Async<Status> OffsetSync::run() {
   if (!source) co_return source.error();
   SourceGroups read =
       co_await read_source_groups(control_.source(), *source, link->options, stable);
-  ledger_.begin(link, *source, std::move(read.groups), read.status.ok());
+  if (read.status) read.status = co_await check_unlisted_groups(read.groups);
+  ledger_.begin(link, *source, std::move(read.groups), read.status.ok(), began);
   for (const auto& [id, group] : ledger_.groups()) {
+    known_groups_.insert(id);
     facts.coordinator_topics.emplace(kGroupMetadataTopic);
-    if (group.is_share()) facts.coordinator_topics.emplace(kShareGroupStateTopic);
+    if (group.is_share() && control_.context().services().get<const Kafka4Features>().offered)
+      facts.coordinator_topics.emplace(kShareGroupStateTopic);
   }
   SourceOffsets ends;
-  if (ledger_.has_changes() || !promoted.empty()) ends = co_await await_ends(*source);
-  // The promotion copies the offsets of its topics, whatever else lags.
-  if (!promoted.empty()) ends.clear();
+  if (ledger_.has_changes() || (resends && !ledger_.groups().empty()) || !promoted.empty())
+    ends = co_await await_ends(*source);
   Status status = check_offsets_are_exact(*link, promoted, *source, facts.progress);
   if (!status) co_return status;
-  status = co_await write(*link, ledger_.plan(ends, facts.progress, resends));
+  status = co_await write(*link, ledger_.plan(ends, facts.progress, resends, promoted));
   facts.moved_groups = ledger_.moved_groups();
   if (!read.status || !status) co_return read.status ? status : read.status;
-  facts.offsets_at_ms = began.ms;
+  std::erase_if(facts.offsets_at_ms,
+                [&](const auto& each) { return !link->mirrors.contains(each.first); });
+  for (const auto& [topic, at_ms] : ledger_.read_times())
+    if (at_ms >= 0) facts.offsets_at_ms[topic] = at_ms;
   if (resends) next_resend_ = control_.loop().now() + kResendInterval;
   co_return {};
+}
+
+Async<Status> OffsetSync::check_unlisted_groups(const GroupsById& listed) {
+  if (control_.facts().source_lacks_coordinator)
+    co_return source_error(ErrorCode::LEADER_NOT_AVAILABLE, "a partition of __consumer_offsets");
+  std::vector<std::string> unlisted;
+  for (const std::string& group : known_groups_)
+    if (!listed.contains(group)) unlisted.push_back(group);
+  std::vector<Async<Status>> checks;
+  for (const std::string& group : unlisted)
+    checks.push_back(check_has_coordinator(control_.source(), group));
+  const Status status = co_await first_error(checks);
+  if (status) known_groups_.clear();
+  co_return status;
 }
 
 Async<SourceOffsets> OffsetSync::await_ends(const SourceCluster& source) {
@@ -85,7 +105,12 @@ Async<Status> OffsetSync::write(const Link& link, std::vector<CopiedGroup> group
     const auto index =
         control_.context().services().get<GroupCoordinator>().partition_of(group.group);
     const PartitionView* partition = index ? view->partition(kGroupMetadataTopic, *index) : nullptr;
-    if (group.is_share && !control_.facts().progress.is_current())
+    if (const auto& features = control_.context().services().get<const Kafka4Features>();
+        group.is_share && !features.offered)
+      status =
+          invalid_request(why_not_offered("share groups", features.gate) + " To do without group " +
+                          group.group + ", choose the others with `quokka link alter --group`.");
+    else if (group.is_share && !control_.facts().progress.is_current())
       status = invalid_request("Share group " + group.group +
                                " needs a release after 0.4.0 on all brokers.");
     else if (partition != nullptr && partition->leader.value >= 0)

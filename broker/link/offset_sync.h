@@ -25,6 +25,8 @@ class OffsetSync {
   const OffsetLedger& ledger() const { return ledger_; }
 
  private:
+  // No broker lists a group whose coordinator is offline.
+  Async<Status> check_unlisted_groups(const GroupsById& listed);
   // Returns the ends of the source's partitions, once the mirrors have them or lag too much.
   Async<SourceOffsets> await_ends(const SourceCluster& source);
   Async<Status> write(const Link& link, std::vector<CopiedGroup> groups);
@@ -34,7 +36,7 @@ class OffsetSync {
   BrokerClient coordinators_;
   OffsetLedger ledger_;
   MonoTime next_resend_;
-  std::set<std::string> next_final_;
+  std::set<std::string> next_final_, known_groups_;
 };
 
 }  // namespace quokka::links

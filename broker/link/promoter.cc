@@ -75,6 +75,9 @@ Async<Result<LinksReport>> Promoter::run(const LinkCommand& command) {
   const Result<SourceEnds> source = co_await read_ends(*link, certified);
   if (is_transient(source.code()))
     report.waits_for = source.error().message;
+  else if (source.code() == kSourceTopicGone)
+    report.warnings.push_back("The source was not checked for late records. " +
+                              source.error().message);
   else if (!source)
     co_return invalid_request(
         "The topics take writes, but the source could not be checked for late records. " +
@@ -104,7 +107,9 @@ Result<std::vector<std::string>> Promoter::select(const LinkCommand& command, Pr
 
 Async<Result<bool>> Promoter::prove(const LinkCommand& command, Proof& proof, LinksReport& report) {
   const bool is_whole = command.selected_topics.empty();
+  const Async<Status> watch = watch_former_source(control_);
   const Status synced = co_await syncs_.topics();
+  [[maybe_unused]] const Status watched = co_await watch;
   const LinkPtr link = control_.link();
   const Result<std::vector<std::string>> topics = select(command, proof, report);
   if (!topics) co_return topics.error();
@@ -119,6 +124,8 @@ Async<Result<bool>> Promoter::prove(const LinkCommand& command, Proof& proof, Li
   const Status quiet = check_source_is_quiet(*source, proof.ends);
   const auto missing = find_missing_records(*link, *topics, *source, control_.facts(), now);
   if (!missing) co_return missing.error();
+  if (const Status whole = check_no_tails(*link, report.selected_topics, control_.facts()); !whole)
+    co_return whole.error();
   if (is_whole && !complete) co_return invalid_request(complete.error().message);
   report.warnings = syncs_.warnings(*topics);
   report.steps = promotion_steps(*topics);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/link/source_credentials.h"
+#include "protocol/base/topic_name.h"
 #include "protocol/client/by_topic.h"
 #include "protocol/messages/api_table.h"
 #include "protocol/messages/list_offsets.h"
@@ -27,6 +28,9 @@ Result<SourceCluster> cluster_of(const MetadataResponse& response, const HostPor
     cluster.brokers[broker.node_id] = {std::string(broker.host),
                                        static_cast<uint16_t>(broker.port)};
   for (const auto& topic : response.topics) {
+    if (topic.name == kGroupMetadataTopic)
+      cluster.lacks_coordinator = std::ranges::any_of(
+          topic.partitions, [](const auto& each) { return each.leader_id.value < 0; });
     if (topic.is_internal || !topic.name) continue;
     SourceTopic& added = cluster.topics[std::string(*topic.name)];
     added = {topic.error_code, topic.topic_id};
@@ -68,15 +72,11 @@ ListedOffsets offsets_in(const Result<Answer<ListOffsetsResponse>>& response,
 
 Result<int16_t> common_version(const ApiVersionsResponse& offered, ApiKey api) {
   static const std::map<ApiKey, std::pair<int16_t, int16_t>> ranges = {
-      {ApiKey::METADATA, {4, 10}},
-      {ApiKey::FETCH, {4, 13}},
-      {ApiKey::LIST_OFFSETS, {2, 5}},
-      {ApiKey::DESCRIBE_CONFIGS, {1, 2}},
-      {ApiKey::LIST_GROUPS, {0, 4}},
-      {ApiKey::OFFSET_FETCH, {2, 8}},
-      {ApiKey::DESCRIBE_ACLS, {1, 2}},
-      {ApiKey::DESCRIBE_CLUSTER, {0, 0}},
-      {ApiKey::DESCRIBE_SHARE_GROUP_OFFSETS, {0, 0}}};
+      {ApiKey::METADATA, {4, 10}},        {ApiKey::FETCH, {4, 13}},
+      {ApiKey::LIST_OFFSETS, {2, 5}},     {ApiKey::DESCRIBE_CONFIGS, {1, 2}},
+      {ApiKey::LIST_GROUPS, {0, 4}},      {ApiKey::OFFSET_FETCH, {2, 8}},
+      {ApiKey::DESCRIBE_ACLS, {1, 2}},    {ApiKey::FIND_COORDINATOR, {0, 2}},
+      {ApiKey::DESCRIBE_CLUSTER, {0, 0}}, {ApiKey::DESCRIBE_SHARE_GROUP_OFFSETS, {0, 0}}};
   const auto [lowest, highest] = ranges.at(api);
   const auto key = static_cast<int16_t>(api);
   for (const auto& each : offered.api_keys)

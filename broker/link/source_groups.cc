@@ -3,6 +3,7 @@
 #include <span>
 #include "coord/link/topic_selection.h"
 #include "protocol/messages/describe_share_group_offsets.h"
+#include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/offset_fetch.h"
 
@@ -128,6 +129,16 @@ Async<Status> read_coordinator(const GroupReading& reading, HostPort broker) {
 }
 
 }  // namespace
+
+Async<Status> check_has_coordinator(SourceClient& source, const std::string& group) {
+  FindCoordinatorRequest request;
+  request.key = group;
+  const auto response =
+      co_await source.call<FindCoordinatorResponse>(source.responsive_broker(), request);
+  if (!response) co_return response.error();
+  const ErrorCode code = response->message.error_code;
+  co_return code == ErrorCode::GROUP_AUTHORIZATION_FAILED ? Status() : check_group(code, group);
+}
 
 Async<SourceGroups> read_source_groups(SourceClient& source, const SourceCluster& cluster,
                                        const LinkOptions& options,

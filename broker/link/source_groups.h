@@ -19,4 +19,6 @@ Async<SourceGroups> read_source_groups(SourceClient& source, const SourceCluster
                                        const LinkOptions& options,
                                        const std::set<std::string>& stable_topics);
 
+Async<Status> check_has_coordinator(SourceClient& source, const std::string& group);
+
 }  // namespace quokka::links

@@ -41,6 +41,7 @@ class SyncTask {
   void skip() {
     succeeded_at_ = loop_.now();
     error_.clear();
+    has_succeeded_ = false;
   }
   SyncReport report() const {
     return {name_, (loop_.now() - succeeded_at_).to_millis(), error_, has_succeeded_};
@@ -53,8 +54,8 @@ class SyncTask {
           [this, served = std::exchange(waiting_, {})](const Status& status) mutable {
             is_running_ = false;
             if (status) {
-              has_succeeded_ = true;
               skip();
+              has_succeeded_ = true;
             } else if (error_ != status.error().message) {
               error_ = status.error().message;
               log_warn_every_for(link_ + name_, Duration::seconds(30),

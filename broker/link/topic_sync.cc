@@ -123,14 +123,17 @@ Async<Status> TopicSync::run() {
   Status created;
   while (created && is_creating(*control_.link())) created = co_await create_topics(*source);
   const Status grown = co_await add_partitions_of(*source);
-  if (!added) co_return added;
+  // Without a response about the source's links, a topic may be a mirror that lags there.
+  if (is_retriable(added.code())) co_return added;
   LinkFacts& facts = control_.facts();
+  facts.source_lacks_coordinator = source->lacks_coordinator;
   facts.listed_at = began;
   facts.source_partitions.clear();
   const LinkPtr link = control_.link();
   for (const auto& [topic, mirror] : link->mirrors)
     if (const auto found = find_source_topic(*source, mirror))
       facts.source_partitions[topic] = static_cast<int32_t>((*found)->leaders.size());
+  if (!added) co_return added;
   co_return created ? grown : created;
 }
 
@@ -209,7 +212,7 @@ Async<Status> TopicSync::add_partitions_of(const SourceCluster& source) {
     const int32_t count = theirs ? static_cast<int32_t>((*theirs)->leaders.size()) : 0;
     if (!each.second.is_fetched() || count <= each.second.partition_count) continue;
     // An adopted topic may turn out to be another one, and partitions cannot be removed.
-    if (each.second.is_adopted && each.second.state == MirrorState::reversing) continue;
+    if (each.second.is_on_trial()) continue;
     const Status grown = co_await grow_topic(control_.context(), each.first, count);
     if (grown)
       counts[each.second.id] = count;

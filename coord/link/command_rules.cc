@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <algorithm>
 #include "coord/causes/problem.h"
+#include "coord/link/promotion_proof.h"
 #include "coord/link/topic_selection.h"
 #include "protocol/base/guard.h"
 
@@ -60,6 +61,9 @@ void plan_steps(const Link& link, const LinkCommand& command, const LinkFacts& f
           "records that the source has deleted.");
   } else {
     plan_failover(link, topics, facts, report);
+    if (const Status whole = check_no_tails(link, report.selected_topics, facts);
+        !whole && !topics.empty())
+      report.warnings.push_back(whole.error().message);
     if (command.action != LinkAction::remove && is_whole && link.state <= LinkState::paused)
       report.steps.emplace_back("Create no further mirrors.");
     if (command.action != LinkAction::remove) return;
@@ -277,6 +281,13 @@ Result<std::string> why_not_copying(const Link& link, const LinkCommand& command
   int64_t lag = 0;
   for (const std::string& topic : unpromoted(link, topics)) {
     const Mirror& mirror = link.mirrors.at(topic);
+    if (mirror.is_paused || link.state == LinkState::paused) {
+      if (is_reversal(command.action) && mirror.state == MirrorState::mirroring &&
+          link.state != LinkState::paused)
+        continue;
+      return invalid_request("The change is stored, but topic " + topic +
+                             " is paused. Run `quokka link resume`, and then this command again.");
+    }
     for (int32_t index = 0; index < mirror.partition_count; ++index) {
       const PartitionProgress* found = facts.progress.find(mirror, index);
       if (found != nullptr && found->phase == PartitionPhase::stopped &&

@@ -183,7 +183,8 @@ AclPlan plan_acls(const Link& link, const std::set<LinkedAcl>& wanted,
 bool may_overwrite(const LocalOffset& local, const CopiedOffset& copied, const Link& link) {
   const Mirror& mirror = link.mirrors.at(copied.topic);
   if (local.offset < 0 || local.is_copied || !guard_on("L21")) return true;
-  if (local.committed_at_ms < mirror.since_ms && !mirror.is_adopted) return true;
+  if (mirror.is_adopted) return false;
+  if (local.committed_at_ms < mirror.since_ms) return true;
   // Release 0.4.0 copied offsets without a mark and without a leader epoch.
   const int64_t since_ms = link.marks_offsets_since_ms;
   return (since_ms == 0 || local.committed_at_ms < since_ms) && !local.has_leader_epoch &&

@@ -74,6 +74,7 @@ struct Mirror {
   bool is_adopted = false;   // The topic was an ordinary one, so all its records are compared.
   bool is_reversed = false;  // After the promotion, the source has become a mirror of this topic.
 
+  bool is_on_trial() const { return is_adopted && state == MirrorState::reversing; }
   bool is_fetched() const {
     return state == MirrorState::reversing || state == MirrorState::mirroring;
   }

@@ -191,7 +191,8 @@ void advance_mirrors(Link& link, const LinkProgress& progress) {
 }
 
 void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is_failover,
-                     const LinkProgress& progress, WallTime now, int64_t offsets_at_ms) {
+                     const LinkProgress& progress, WallTime now,
+                     const std::map<std::string, int64_t>& offsets_at_ms) {
   for (const std::string& topic : topics) {
     const auto found = link.mirrors.find(topic);
     if (found == link.mirrors.end() || found->second.state >= MirrorState::promoting) continue;
@@ -212,7 +213,7 @@ void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is
     });
     mirror.promotion = {is_failover, is_known ? lag : -1, is_known ? now.ms - silent_ms : -1};
     mirror.promotion.at_ms = now.ms;
-    mirror.promotion.offsets_at_ms = offsets_at_ms;
+    if (offsets_at_ms.contains(topic)) mirror.promotion.offsets_at_ms = offsets_at_ms.at(topic);
     mirror.source_epochs.clear();
     mirror.origins.clear();
     mirror.state = MirrorState::promoting;

@@ -59,7 +59,8 @@ void advance_mirrors(Link& link, const LinkProgress& progress);
 
 // Ends the fetching of these mirrors, and notes their last known lag.
 void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is_failover,
-                     const LinkProgress& progress, WallTime now, int64_t offsets_at_ms = -1);
+                     const LinkProgress& progress, WallTime now,
+                     const std::map<std::string, int64_t>& offsets_at_ms = {});
 
 // Returns what a promoting mirror waits for.
 std::string why_not_promoted(const std::string& topic, const Mirror& mirror,

@@ -104,10 +104,9 @@ LinkReport stored_report_of(const Link& link) {
                     security_text(link.security)};
   for (const auto& [topic, id] : link.fenced) report.fenced_topics.push_back(topic);
   for (const auto& [topic, mirror] : link.mirrors) {
-    const bool is_adopting = mirror.is_adopted && mirror.state == MirrorState::reversing;
     MirrorReport& added = report.mirrors.emplace_back(
         MirrorReport{topic, mirror.source_topic, mirror.id, mirror.topic_id, mirror.source_topic_id,
-                     is_adopting ? "adopting" : kStates[static_cast<size_t>(mirror.state)],
+                     mirror.is_on_trial() ? "adopting" : kStates[static_cast<size_t>(mirror.state)],
                      mirror.partition_count});
     added.reversed_id = mirror.reversed_id;
     added.is_reversed = mirror.is_reversed;

@@ -41,7 +41,12 @@ void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset so
   source_end_ = source_end;
   low_ = std::max(log.start, source_start);
   if (fork_ && log.end <= std::max(*fork_, Offset(0))) fork_.reset();
-  if (is_adopted_ && log.start == log.end) fork_.reset();
+  if (is_adopted_ && fork_ == Offset(0) && log.first > source_start) {
+    if (allows_differences_) return go(Step::truncate, Offset(0));
+    return halt(Step::stopped, fmt::format("The adopted topic lacks the source's offsets {} to {}.",
+                                           source_start.value, log.first.value - 1));
+  }
+  if (is_adopted_ && log.first == log.end) fork_.reset();
   fork_ ? check_fork(*fork_) : check_end();
 }
 

@@ -35,6 +35,7 @@ class MirrorCursor {
     Offset compacted_end{0};
     // Only DeleteRecords removes the source's records, and the mirror would follow it.
     bool is_purged = false;
+    Offset first{0};  // the log start offset, which may be in remote storage
   };
   struct History {
     // From this offset on, a log that was writable may have records of its own. It is -1 if the
@@ -48,6 +49,7 @@ class MirrorCursor {
       : fork_(history.fork), is_adopted_(history.is_adopted), source_epoch_(history.source_epoch) {}
 
   ComparedRange range() const;
+  bool may_append() const { return step_ == Step::copy || step_ == Step::fill; }
   // False while only the source's response to source_epoch() can show that the logs agree.
   bool is_proven() const { return step_ == Step::copy && !awaits_acceptance_; }
   Step step() const { return step_; }

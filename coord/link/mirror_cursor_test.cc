@@ -53,7 +53,7 @@ struct ModelLog {
 // Returns the number of comparisons.
 int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source) {
   cursor.on_bounds({local.start, local.end, local.is_compacted, false, local.is_outdated, Offset(0),
-                    local.is_purged},
+                    local.is_purged, local.start},
                    source.start, source.end);
   int probes = 0;
   for (; cursor.step() == Step::compare && probes < 100; ++probes) {
@@ -145,6 +145,8 @@ TEST(MirrorCursor, L17EarlierRecordsShowATruncationWithoutAnEpoch) {
 TEST(MirrorCursor, AnAdoptionComparesEveryRecord) {
   const ModelLog source = ModelLog().add(200, 1).delete_below(3);
   EXPECT_EQ(outcome(ModelLog().add(50, 1, 3), source, false, Offset(0), true), at(Step::copy, 150));
+  EXPECT_EQ(outcome(ModelLog().add(50, 1).delete_below(50), source, false, Offset(0), true),
+            at(Step::stopped));
   const ModelLog other = ModelLog().add(70, 1).add(1, 2).add(70, 1);
   EXPECT_EQ(outcome(other, source, false, Offset(0), true), at(Step::stopped));
   EXPECT_EQ(outcome(other, source, true, Offset(0), true), at(Step::truncate, 70));

@@ -5,19 +5,21 @@
 namespace quokka::links {
 
 void OffsetLedger::begin(LinkPtr link, const SourceCluster& source, GroupsById groups,
-                         bool is_complete) {
+                         bool is_complete, WallTime read_at) {
   constexpr int32_t kBusyRounds = 60;
   link_ = std::move(link);
+  read_at_ = read_at;
   mirror_names_.clear();
   partitions_.clear();
   for (const auto& [topic, mirror] : link_->mirrors) {
     const Result<const SourceTopic*> found = find_source_topic(source, mirror);
-    if (!found || !mirror.is_fetched()) continue;
+    if (!found || !mirror.is_fetched() || mirror.is_on_trial()) continue;
     mirror_names_[mirror.source_topic] = topic;
     const auto count = std::min<int64_t>(mirror.partition_count, std::ssize((*found)->leaders));
     for (int32_t index = 0; index < count; ++index)
       partitions_.push_back({mirror.source_topic, PartitionIndex(index)});
   }
+  std::ranges::sort(partitions_, std::less());
   for (auto& [group, rounds] : busy_rounds_) --rounds;
   std::erase_if(busy_rounds_, [](const auto& each) { return each.second == 0; });
   for (auto& [id, group] : groups) {
@@ -69,45 +71,55 @@ bool OffsetLedger::awaits(const SourceOffsets& ends, const LinkProgress& progres
   });
 }
 
-OffsetLedger::Offsets OffsetLedger::released(const std::string& group, const SourceOffsets& ends,
-                                             const LinkProgress& progress) {
+OffsetLedger::Held OffsetLedger::released(const std::string& group, const SourceOffsets& ends,
+                                          const LinkProgress& progress) {
   const auto is_reached = [&](const auto& end) {
     const PartitionProgress* local = find(end.first, progress);
     return mirror_of(end.first) == nullptr ||
            (local != nullptr && local->high_watermark >= end.second.value);
   };
-  Held latest{groups_.at(group).offsets, {}};
-  const std::string prefix = group + "-";
-  for (auto at = ends.lower_bound({prefix, PartitionIndex(0)});
-       at != ends.end() && at->first.topic.starts_with(prefix); ++at) {
-    const std::string& topic = at->first.topic;
-    if ((topic.ends_with("-changelog") || topic.ends_with("-repartition")) && !is_reached(*at))
-      latest.ends.insert(*at);
+  Held latest{groups_.at(group).offsets, {}, read_at_.ms};
+  const TopicPartition first{group + "-", PartitionIndex(0)};
+  for (auto at = std::ranges::lower_bound(partitions_, first, std::less());
+       at != partitions_.end() && at->topic.starts_with(first.topic); ++at) {
+    if (!at->topic.ends_with("-changelog") && !at->topic.ends_with("-repartition")) continue;
+    const auto end = ends.find(*at);
+    if (end == ends.end()) return {};
+    if (!is_reached(*end)) latest.ends.insert(*end);
   }
   if (latest.ends.empty()) {
     held_.erase(group);
-    return latest.offsets;
+    return latest;
   }
   Held& held = held_[group];
-  return std::ranges::all_of(held.ends, is_reached) ? std::exchange(held, latest).offsets
-                                                    : Offsets();
+  return std::ranges::all_of(held.ends, is_reached) ? std::exchange(held, latest) : Held();
 }
 
 std::vector<CopiedGroup> OffsetLedger::plan(const SourceOffsets& ends, const LinkProgress& progress,
-                                            bool resends) {
+                                            bool resends, const std::set<std::string>& promoted) {
   std::vector<CopiedGroup> planned;
+  read_times_.clear();
+  for (const auto& [source_name, topic] : mirror_names_) read_times_[topic] = read_at_.ms;
   for (const auto& [id, group] : groups_) {
     CopiedGroup copied{id, {}, group.is_share()};
-    for (auto [partition, committed] : released(id, ends, progress)) {
-      const PartitionProgress* local = find(partition, progress);
-      if (local == nullptr || local->phase != PartitionPhase::copying) continue;
-      committed.offset = std::min(committed.offset, local->high_watermark);
+    const Held free = released(id, ends, progress);
+    for (const auto& [partition, latest] : group.offsets) {
+      const std::string& topic = mirror_names_.at(partition.topic);
       const auto sent = sent_.find({id, mirror_of(partition)->id, partition.partition.value});
       const bool is_known = sent != sent_.end();
+      const bool is_latest = promoted.contains(topic) || (is_known && sent->second == latest);
+      const PartitionProgress* local = find(partition, progress);
+      if (local == nullptr || local->phase != PartitionPhase::copying ||
+          (!is_latest && !free.offsets.contains(partition))) {
+        if (!is_latest) read_times_[topic] = -1;
+        continue;
+      }
+      if (!is_latest) read_times_[topic] = std::min(read_times_[topic], free.read_at_ms);
+      SourceGroup::Committed committed = is_latest ? latest : free.offsets.at(partition);
+      committed.offset = std::min(committed.offset, local->high_watermark);
       if (!resends && !moved_.contains(id) && is_known && sent->second == committed) continue;
-      copied.offsets.push_back({mirror_names_.at(partition.topic), partition.partition.value,
-                                committed.offset, committed.metadata,
-                                is_known ? sent->second.offset : -1});
+      copied.offsets.push_back({topic, partition.partition.value, committed.offset,
+                                committed.metadata, is_known ? sent->second.offset : -1});
     }
     if (!copied.offsets.empty()) planned.push_back(std::move(copied));
   }

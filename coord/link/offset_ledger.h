@@ -36,18 +36,22 @@ class OffsetLedger {
   static constexpr Duration kEndsWaitMax = Duration::seconds(5);
 
   // With `is_complete`, a group that is missing has been deleted.
-  void begin(LinkPtr link, const SourceCluster& source, GroupsById groups, bool is_complete);
+  void begin(LinkPtr link, const SourceCluster& source, GroupsById groups, bool is_complete,
+             WallTime read_at = {});
   // The groups that have offsets on the mirrors, with only those offsets.
   const GroupsById& groups() const { return groups_; }
   const std::vector<TopicPartition>& partitions() const { return partitions_; }
   bool has_changes() const;
   bool awaits(const SourceOffsets& ends, const LinkProgress& progress) const;
   // With `resends`, the result also has unchanged offsets, which may have been deleted here.
+  // Nothing holds back the offsets on `promoted`.
   std::vector<CopiedGroup> plan(const SourceOffsets& ends, const LinkProgress& progress,
-                                bool resends);
+                                bool resends, const std::set<std::string>& promoted = {});
   // Fails if the coordinator of a group was not ready.
   Status on_written(const std::vector<CopiedGroup>& sent, const OrderResults& results);
 
+  // For each mirror, when the oldest offsets of the plan were read, or -1 if it leaves some out.
+  const std::map<std::string, int64_t>& read_times() const { return read_times_; }
   const std::map<std::string, MovedGroup>& moved_groups() const { return moved_; }
   // Returns the groups that have members in the source, and offsets on one of these mirrors.
   std::vector<std::string> active_groups(const std::vector<std::string>& topics) const;
@@ -59,18 +63,20 @@ class OffsetLedger {
   struct Held {
     Offsets offsets;
     SourceOffsets ends;
+    int64_t read_at_ms = -1;
   };
 
   const Mirror* mirror_of(const TopicPartition& source) const;
   const PartitionProgress* find(const TopicPartition& source, const LinkProgress& progress) const;
   // Returns the newest offsets of the group that its internal topics have caught up with.
-  Offsets released(const std::string& group, const SourceOffsets& ends,
-                   const LinkProgress& progress);
+  Held released(const std::string& group, const SourceOffsets& ends, const LinkProgress& progress);
 
   LinkPtr link_;
   std::map<std::string, std::string> mirror_names_;  // by the source's name
   std::vector<TopicPartition> partitions_;
   GroupsById groups_;
+  WallTime read_at_;
+  std::map<std::string, int64_t> read_times_;
   std::map<Key, SourceGroup::Committed> sent_;
   std::map<std::string, Held> held_;
   std::map<std::string, MovedGroup> moved_;

@@ -50,6 +50,17 @@ Status check_no_topic_is_missing(const LinkFacts& facts) {
                   facts.missing.begin()->second, facts.missing.size()));
 }
 
+Status check_no_tails(const Link& link, const std::vector<std::string>& topics,
+                      const LinkFacts& facts) {
+  for (const std::string& topic : topics)
+    if (const SourceTail* tail = tail_of(link, topic, facts))
+      return invalid_request(fmt::format(
+          "Topic {0} was promoted earlier, and lacks {1} offsets of the source. After a drill, run "
+          "`quokka link revert --topic {0}`. Otherwise choose the other mirrors with --topic.",
+          topic, tail->offsets));
+  return {};
+}
+
 Result<std::string> find_missing_records(const Link& link, const std::vector<std::string>& topics,
                                          const SourceEnds& source, const LinkFacts& facts,
                                          MonoTime now) {
@@ -163,8 +174,9 @@ SourceTails find_tails(const Link& link, const std::vector<std::string>& topics,
           0,
           at->second.value - (index < mirror.fork_offsets.size() ? mirror.fork_offsets[index] : 0));
     }
-    if (before != earlier.end())
+    if (before != earlier.end() && before->second.mirror == mirror.id)
       tail = tail.offsets > before->second.offsets ? SourceTail{tail.offsets, now} : before->second;
+    tail.mirror = mirror.id;
     if (tail.offsets > 0) tails[topic] = tail;
   }
   return tails;
@@ -178,7 +190,7 @@ std::vector<std::string> certified_topics(const Link& link,
     const auto found = link.mirrors.find(topic);
     if (found == link.mirrors.end() || found->second.is_reversed) continue;
     all.push_back(topic);
-    if (!found->second.promotion.is_failover || own.contains(topic)) planned.push_back(topic);
+    if (own.contains(topic)) planned.push_back(topic);
   }
   return planned.empty() ? all : planned;
 }

@@ -29,6 +29,10 @@ Status check_source_is_quiet(const SourceEnds& now, const SourceOffsets& earlier
 
 Status check_no_topic_is_missing(const LinkFacts& facts);
 
+// Fails if one of these topics was promoted earlier, and the source has gone on with it.
+Status check_no_tails(const Link& link, const std::vector<std::string>& topics,
+                      const LinkFacts& facts);
+
 // Returns what the mirrors still lack, or "" if they have committed every record of the source.
 // Fails if waiting cannot help.
 Result<std::string> find_missing_records(const Link& link, const std::vector<std::string>& topics,

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <algorithm>
 #include "coord/causes/problem.h"
+#include "coord/link/mirror_lag.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/topic_name.h"
 
@@ -102,6 +103,9 @@ Protection protection_of(const Link& link, const std::string& topic, const LinkF
     if (!upstream.problem.empty()) add_risk(Risk::incomplete, upstream.problem);
     if (result.age_ms < 0) add_risk(Risk::lag, "has not caught up with the source yet.");
   }
+  if (result.age_ms > 2 * (kLagWarning.to_millis() + link.options.sync_interval_ms))
+    add_risk(Risk::lag, "was last known to be complete " +
+                            duration_text(Duration::millis(result.age_ms)) + " ago.");
   return result;
 }
 
@@ -115,7 +119,11 @@ void note_upstream(LinkFacts& facts, const Link& link, const std::vector<LinkRep
   for (const auto& [topic, mirror] : link.mirrors) {
     const auto found = mirrors.find(mirror.source_topic);
     if (found == mirrors.end() || mirror.state >= MirrorState::promoting) continue;
-    const MirrorReport& there = *found->second;
+    MirrorReport there = *found->second;
+    // Release 0.4.0 reports only the lag.
+    if (there.protection.risk == Risk::unknown && there.protection.reason.empty() &&
+        there.state == "mirroring" && there.lag_records >= 0)
+      there.protection = {Risk::none, there.lag_ms + MirrorLag::kSilenceMax.to_millis()};
     Upstream& upstream = facts.upstream[topic] = earlier[topic];
     upstream.lag_records = there.lag_records;
     upstream.problem.clear();
@@ -134,14 +142,23 @@ void note_upstream(LinkFacts& facts, const Link& link, const std::vector<LinkRep
   }
 }
 
+const SourceTail* tail_of(const Link& link, const std::string& topic, const LinkFacts& facts) {
+  const auto tail = facts.tails.find(topic);
+  const auto found = link.mirrors.find(topic);
+  if (tail == facts.tails.end() || found == link.mirrors.end()) return nullptr;
+  const Mirror& mirror = found->second;
+  if (tail->second.mirror != mirror.id) return nullptr;
+  // If the place of the promotion is forgotten, only growth shows a difference.
+  const bool is_known = tail->second.grown_at || !mirror.fork_offsets.empty();
+  return mirror.state == MirrorState::promoted && !mirror.is_reversed && is_known ? &tail->second
+                                                                                  : nullptr;
+}
+
 std::vector<LinkGap> gaps_of(const Link& link, const LinkFacts& facts,
                              const std::vector<SyncReport>& syncs, MonoTime now) {
   std::vector<LinkGap> gaps;
   for (const auto& [topic, tail] : facts.tails)
-    if (const auto found = link.mirrors.find(topic);
-        found != link.mirrors.end() && found->second.state == MirrorState::promoted &&
-        !found->second.is_reversed && (tail.grown_at || !found->second.fork_offsets.empty()))
-      gaps.push_back(gap_of_tail(topic, tail, now));
+    if (tail_of(link, topic, facts) != nullptr) gaps.push_back(gap_of_tail(topic, tail, now));
   if (link.state > LinkState::paused) return gaps;
   for (const auto& [topic, why] : facts.missing)
     gaps.push_back(

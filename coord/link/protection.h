@@ -31,6 +31,7 @@ struct Upstream {
 struct SourceTail {
   int64_t offsets = 0;
   std::optional<MonoTime> grown_at{};
+  Uuid mirror{};
 };
 
 // A group that has committed offsets of its own on these mirrors.
@@ -50,13 +51,17 @@ struct LinkFacts {
   std::map<std::string, Upstream> upstream{};
   std::map<std::string, SourceTail> tails{};
   std::map<std::string, MovedGroup> moved_groups{};
-  int64_t offsets_at_ms = -1;                  // when the copied group offsets were read
+  std::map<std::string, int64_t> offsets_at_ms{};  // when each mirror's group offsets were read
+  bool source_lacks_coordinator = false;
   std::set<std::string> coordinator_topics{};  // that the applications need
   std::vector<std::string> obstacles{};        // see find_obstacles()
 };
 
 Protection protection_of(const Link& link, const std::string& topic, const LinkFacts& facts,
                          MonoTime now);
+
+// Returns nullptr unless the topic is promoted, and the source has records that it lacks.
+const SourceTail* tail_of(const Link& link, const std::string& topic, const LinkFacts& facts);
 
 std::vector<LinkGap> gaps_of(const Link& link, const LinkFacts& facts,
                              const std::vector<SyncReport>& syncs, MonoTime now);

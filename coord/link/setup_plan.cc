@@ -174,6 +174,12 @@ Status SetupPlan::plan_reversal(const std::vector<LinkReport>& theirs) {
     std::swap(link_.options.prefix, link_.options.source_prefix);
     if (Status status = change_options(link_.options, command_.changes); !status) return status;
   }
+  // A topic of the source must not get two mirrors in one link.
+  if (link_.options.prefix != forward->options.source_prefix ||
+      link_.options.source_prefix != forward->options.prefix)
+    return invalid_request("Link " + link_.name +
+                           " of this cluster names its mirrors with another prefix. Use `quokka "
+                           "link create --adopt` with another --name.");
   const auto topics = reverse_mirrors(link_, *forward, command_.selected_topics, *here_.view);
   if (!topics) return topics.error();
   for (const std::string& topic : *topics)
@@ -247,6 +253,10 @@ Status SetupPlan::plan_adoption(NewMirrors& found) {
     link_.mirrors[topic] = mirror;
     if (Status usable = take_existing(topic); !usable) return usable;
     found.missing.erase(mirror.source_topic);
+    if (link_.options.follows_deletions && taken_.size() == 1)
+      report_.warnings.emplace_back(
+          "An adopted topic gets the source's retention, and deletes the records that the source "
+          "has deleted. --follow-deletions false keeps them.");
     report_.steps.push_back(
         "Make the existing topic " + topic +
         " read-only, compare its records with the source's, and continue it if they are equal.");

@@ -1,6 +1,7 @@
 // Decides what `quokka link create`, `alter`, `reverse` and `revert` store. PURE.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -37,6 +38,10 @@ class SetupPlan {
   Status store(std::optional<Link>& stored) const;
 
   bool is_new() const { return !before_; }
+  bool adopts() const {
+    return std::ranges::any_of(link_.mirrors,
+                               [](const auto& each) { return each.second.is_on_trial(); });
+  }
   Link& link() { return link_; }
   // Of the topics whose own records the command sets aside.
   const ForkOffsets& forks() const { return forks_; }

@@ -5,6 +5,7 @@
 #include "protocol/records/batch_builder.h"
 #include "protocol/records/compression.h"
 #include "protocol/records/legacy.h"
+#include "protocol/records/visit_records.h"
 
 namespace quokka::links {
 namespace {
@@ -54,15 +55,12 @@ void adopt_batch(MutableBytes batch, LeaderEpoch leader_epoch, SourceBatches& in
 
 Status visit_records(const BatchView& batch, DecompressionScratch& scratch,
                      const std::function<void(const RecordView&)>& visit) {
-  if (batch.records_count() == 0) return {};
   std::vector<uint8_t> plain;
-  if (batch.is_compressed())
-    if (const Status read = decompress(batch.codec(), batch.payload(), 2, {}, scratch, plain);
-        !read)
-      return damaged_batch(batch, read.error().message);
-  RecordCursor records(batch, batch.is_compressed() ? Bytes(plain) : batch.payload());
-  for (RecordView record; records.next(record);) visit(record);
-  return records.ok() ? Status() : damaged_batch(batch, records.error());
+  const bool is_whole = quokka::visit_records(batch, {}, scratch, plain, [&](const auto& record) {
+    if constexpr (std::is_same_v<decltype(record), const RecordView&>) visit(record);
+    return true;
+  });
+  return is_whole ? Status() : damaged_batch(batch, "its records cannot be read");
 }
 
 Result<std::vector<uint8_t>> without_records_below(Bytes batches, Offset from) {

@@ -32,6 +32,7 @@ struct SourceCluster {
   std::map<BrokerId, HostPort> brokers{};
   std::map<std::string, SourceTopic> topics{};
   int32_t operations = INT32_MIN;  // on the cluster
+  bool lacks_coordinator = false;  // of some groups
 
   // Adds the view of another broker. For each partition, the higher leader epoch counts.
   void merge(const SourceCluster& other);

@@ -15,6 +15,16 @@ std::string collision_key(std::string topic) {
   return topic;
 }
 
+// Returns why a promoted topic no longer continues the source's, or "".
+std::string why_abandoned(const Link& link, const std::string& topic, const SourceCluster& source,
+                          const ClusterView& view) {
+  const Mirror& mirror = link.mirrors.at(topic);
+  if (mirror.state != MirrorState::promoted) return "";
+  if (view.topic(mirror.topic_id) == nullptr) return "it was promoted and then deleted here";
+  const bool is_replaced = find_source_topic(source, mirror).code() == kSourceTopicGone;
+  return is_replaced ? "it was promoted here, and then replaced in the source" : "";
+}
+
 std::map<std::string, std::string> taken_names(const ClusterView& view, const LinkTable& links) {
   std::map<std::string, std::string> taken;
   for (const auto& [link_name, link] : links)
@@ -84,7 +94,8 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
     const std::string bare = source_name.substr(options.source_prefix.size());
     const std::string local = options.prefix + bare;
     const bool is_known = link.mirrors.contains(local);
-    if ((is_known && !is_deleted_after_promotion(link, local, view)) || is_internal_topic(bare) ||
+    std::string why = is_known ? why_abandoned(link, local, source, view) : "";
+    if ((is_known && why.empty()) || is_internal_topic(bare) ||
         (is_cluster_topic(bare) && std::ranges::count(options.topics, bare) == 0) ||
         !included->matches(bare) || excluded->matches(bare))
       continue;
@@ -92,10 +103,9 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
                         .source_topic_id = topic.id,
                         .partition_count = static_cast<int32_t>(topic.leaders.size())};
     if (!taken) taken = taken_names(view, links);
-    std::string why;
     if (is_known) {
-      why = "it was promoted and then deleted here. `quokka link resume --topic " + local +
-            "` copies it again";
+      why += ". `quokka link resume --topic " + local +
+             "` copies it again, once no such topic exists here";
     } else if (topic.error != ErrorCode::NONE || topic.leaders.empty()) {
       why = fmt::format("the source describes no partitions of it ({})", name(topic.error));
     } else if (!is_valid_topic_name(local)) {

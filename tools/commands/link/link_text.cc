@@ -131,7 +131,7 @@ std::string offsets_text(const links::Promotion& promotion) {
 std::string promotion_text(const LinkReport& link, const std::set<std::string>& topics) {
   TextRows ends, aborts;
   std::string lags, offsets;
-  int64_t unlisted = 0;
+  int64_t unlisted = 0, oldest_ms = INT64_MAX;
   for (const MirrorReport& mirror : link.mirrors) {
     if (!mirror.promotion || !topics.contains(mirror.topic)) continue;
     const links::Promotion& promotion = *mirror.promotion;
@@ -143,7 +143,9 @@ std::string promotion_text(const LinkReport& link, const std::set<std::string>& 
                         std::to_string(each.producer_id), std::to_string(each.first_offset)});
     unlisted += promotion.aborted_count - std::ssize(promotion.aborted);
     if (!promotion.is_failover) continue;
-    if (link.options.copies_offsets) offsets = offsets_text(promotion);
+    oldest_ms = std::min(oldest_ms, promotion.offsets_at_ms);
+    if (link.options.copies_offsets && promotion.offsets_at_ms == oldest_ms)
+      offsets = offsets_text(promotion);
     lags += promotion.lag_records < 0
                 ? fmt::format("The lag of {} was unknown.\n", mirror.topic)
                 : fmt::format("The last known lag of {} was {} records, at {}.\n", mirror.topic,
