@@ -19,7 +19,7 @@ DASHBOARD_FILE(quokka_dashboard_css, "dashboard.css");
 #define DASHBOARD_MODULES(X)                                                                  \
   X(broker_page) X(cells) X(dashboard) X(figures) X(findings) X(group_page) X(health)         \
   X(history_plots) X(known) X(overview_page) X(plots) X(record_formats) X(record_viewer)      \
-  X(requests) X(rows) X(topic_page) X(words) X(balance_page) X(links_page)
+  X(requests) X(rows) X(topic_page) X(words) X(balance_page) X(links_page) X(link_commands)
 // clang-format on
 #define EMBED_MODULE(name) DASHBOARD_FILE(quokka_##name##_js, #name ".js");
 #define MODULE_ASSET(name)                \

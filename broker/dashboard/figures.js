@@ -1,7 +1,15 @@
 // Merges the samples of several brokers. It adds the values up, or takes the maximum where a sum
 // has no meaning.
 
-const WORST = ['produce_ms_p50', 'produce_ms_p99', 'fetch_ms_p50', 'fetch_ms_p99', 'cpu_percent'];
+const WORST = [
+  'produce_ms_p50',
+  'produce_ms_p99',
+  'fetch_ms_p50',
+  'fetch_ms_p99',
+  'cpu_percent',
+  'mirror_lag_records',
+  'recovery_point_seconds',
+];
 
 // `columns` and `samples` as /api/history has them.
 export const samplesOf = ({columns, samples}) =>

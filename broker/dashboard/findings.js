@@ -3,6 +3,7 @@
 // items, total}: a sentence and a list of the topics or subjects that it applies to.
 import {brokerLink, groupLink, name, topicLink} from './cells.js';
 import {withQuery} from './requests.js';
+import {separated} from './rows.js';
 import {count} from './words.js';
 
 const SEVERITIES = ['error', 'warning', 'notice'];
@@ -23,7 +24,10 @@ const TITLES = {
   'control-plane-cut': 'A control plane listener is unreachable',
   'group-rebalances-often': 'Frequent rebalances',
   'group-rebalancing': 'Rebalance in progress',
+  'link-diverged': 'The source has records that this cluster lacks',
   'link-incomplete': 'A link is incomplete',
+  'link-offsets': 'A group is in use in both clusters',
+  'link-split': 'The source still takes writes',
   'link-sync': 'A sync of a link fails',
   'log-not-cleaned': 'Compaction has stopped',
   'mirror-lag': 'A mirror is behind its source',
@@ -59,17 +63,21 @@ const TITLES = {
   'restore-would-delete': 'Confirming the restore would delete data',
   'retention-held-by-timestamp': 'Retention is blocked',
   'share-session-limit': 'Too many share sessions',
+  'standby-not-ready': 'The standby is not ready',
   'stray-directory': 'Records were set aside',
+  'topic-fenced': 'A topic is fenced',
   'topic-not-deleted': 'Topic deletion is pending',
   'transaction-hanging': 'Hanging transaction',
   'transaction-open': 'Long transaction',
   'unassigned-log': 'A log belongs to no replica',
 };
 
+const isAboutLink = (kind) => /^(link-|mirror-|standby-|topic-fenced)/.test(kind);
+
 function subjectLink({kind, subject}) {
   if (/^(group|queue)-/.test(kind) && subject.startsWith('group '))
     return groupLink(subject.replace(/^group /, ''));
-  if (/^(link|mirror)-/.test(kind)) {
+  if (isAboutLink(kind)) {
     const isTopic = subject.startsWith('topic ');
     return isTopic ? topicLink(subject.replace(/^topic /, '')) : {...name(subject), link: '#links'};
   }
@@ -113,6 +121,7 @@ function ofProblems(problems) {
   const {kind, severity, subject} = first;
   const others = problems.length - 1;
   const title = `${TITLES[kind] ?? kind}: ${subject}${others ? ` and ${count(others)} more` : ''}`;
+  const commands = isAboutLink(kind) && {text: 'Commands', link: '#links'};
   const items = problems.map((each) => [
     subjectLink(each),
     `: ${each.cause}`,
@@ -124,7 +133,7 @@ function ofProblems(problems) {
     title,
     since_ms: others ? null : first.since_ms,
     cause: '',
-    advice: first.advice,
+    advice: separated([first.advice, commands], ' · '),
     effects: [{key: kind, text: '', items, total: items.length, isList: true}],
   };
 }
@@ -133,7 +142,10 @@ function ofProblems(problems) {
 export function findingsOf(known) {
   const {incidents, problems} = known.report;
   const alike = new Map();
-  for (const each of problems.filter((problem) => !problem.is_part_of_incident)) {
+  const separate = problems.filter((problem) => !problem.is_part_of_incident);
+  // If the source is lost, the stalled mirrors make a better headline than the failing syncs.
+  separate.sort((a, b) => (a.kind === 'link-sync') - (b.kind === 'link-sync'));
+  for (const each of separate) {
     const key = `${each.severity} ${each.kind}`;
     if (!alike.has(key)) alike.set(key, []);
     alike.get(key).push(each);

@@ -4,7 +4,16 @@ import {known} from './known.js';
 import {Plots} from './plots.js';
 import {Loader} from './requests.js';
 import {separated, show} from './rows.js';
-import {amount, bytes, bytesPerSecond, listed, milliseconds, percent, perSecond} from './words.js';
+import {
+  amount,
+  bytes,
+  bytesPerSecond,
+  duration,
+  listed,
+  milliseconds,
+  percent,
+  perSecond,
+} from './words.js';
 
 const latency = (title, column) => ({
   title,
@@ -59,12 +68,38 @@ const PLOTS = [
   },
 ];
 
+// They cover all links. A line has a gap while the value of one mirror is unknown.
+export const LINK_PLOTS = [
+  {
+    title: 'Mirrored traffic',
+    format: bytesPerSecond,
+    tick: bytes,
+    leastTop: 3000,
+    lines: [{column: 'mirrored_bytes_in', name: '', tone: 'first'}],
+  },
+  {
+    title: 'Lag of the mirrors in records',
+    format: amount,
+    tick: amount,
+    leastTop: 3,
+    lines: [{column: 'mirror_lag_records', name: '', tone: 'first', absent: 'unknown'}],
+  },
+  {
+    title: 'Age of the recovery point',
+    format: duration,
+    tick: (seconds) => `${amount(seconds)} s`,
+    leastTop: 15,
+    lines: [{column: 'recovery_point_seconds', name: '', tone: 'first', absent: 'unknown'}],
+  },
+];
+
 const brokersText = (ids) => `${ids.length === 1 ? 'broker' : 'brokers'} ${listed(ids)}`;
 
 export class HistoryPlots {
-  constructor(section) {
+  constructor(section, plots = PLOTS) {
     this.note = section.querySelector('p');
-    this.plots = new Plots(section.querySelector('.plots'), PLOTS);
+    this.plots = new Plots(section.querySelector('.plots'), plots);
+    this.hasTimes = plots === PLOTS;
     this.loader = new Loader(section);
   }
 
@@ -89,7 +124,9 @@ export class HistoryPlots {
       },
       absent.length > 0 && `In the grey periods, ${brokersText(absent)} reported nothing.`,
       samples.length === 0 && missing.length === 0 && 'The first figures come within 20 seconds.',
-      histories.size > 1 && 'Times are those of the slowest broker, and CPU that of the busiest.',
+      this.hasTimes &&
+        histories.size > 1 &&
+        'Times are those of the slowest broker, and CPU that of the busiest.',
     ];
     show(this.note, separated(notes, ' '));
   }

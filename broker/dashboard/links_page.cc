@@ -7,6 +7,7 @@
 #include <boost/json/value.hpp>
 #include <map>
 #include <memory>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -27,11 +28,13 @@ struct MirrorSelection {
 };
 
 // A lower value comes first. A state of a later release comes last.
-std::pair<ptrdiff_t, int64_t> urgency_of(const links::MirrorReport& mirror) {
-  constexpr std::array<std::string_view, 8> kStates{"stopped",  "stalled", "promoting", "reversing",
-                                                    "creating", "paused",  "mirroring", "promoted"};
+std::tuple<ptrdiff_t, bool, int64_t> urgency_of(const links::MirrorReport& mirror) {
+  constexpr std::array<std::string_view, 9> kStates{"stopped",   "stalled",   "promoting",
+                                                    "reversing", "adopting",  "creating",
+                                                    "paused",    "mirroring", "promoted"};
   // Whole seconds keep the rows of healthy mirrors from changing places at every refresh.
-  return {std::ranges::find(kStates, mirror.state) - kStates.begin(), -(mirror.lag_ms / 1000)};
+  return {std::ranges::find(kStates, mirror.state) - kStates.begin(),
+          mirror.protection.risk == links::Risk::none, -(mirror.lag_ms / 1000)};
 }
 
 // `json` is the same link as `link`. Its texts are encoded already, so they are not written again.
@@ -39,13 +42,16 @@ void select_mirrors(const links::LinkReport& link, const MirrorSelection& select
                     boost::json::object& json) {
   std::map<std::string, int64_t> states;
   std::vector<size_t> matches;
+  boost::json::array read_only;
   for (size_t index = 0; index < link.mirrors.size(); ++index) {
     ++states[link.mirrors[index].state];
+    if (link.mirrors[index].state != "promoted") read_only.emplace_back(link.mirrors[index].topic);
     if (selection.matches(link.mirrors[index].topic)) matches.push_back(index);
   }
   std::ranges::stable_sort(matches, {},
                            [&](size_t index) { return urgency_of(link.mirrors[index]); });
   json["mirrors_total"] = matches.size();
+  json["mirrored_topics"] = std::move(read_only);
   json["states"] = boost::json::object(states.begin(), states.end());
   matches.resize(std::min(matches.size(), selection.limit));
   boost::json::array listed;

@@ -74,6 +74,15 @@ TEST_F(LinksPageTest, MirrorsThatNeedAttentionComeFirstAndAllAreCounted) {
             R"({"mirroring":1201,"promoted":1,"stalled":1,"stopped":1})");
 }
 
+TEST_F(LinksPageTest, UnprotectedMirrorsPrecedeProtectedOnesAndPromotedOnesAreNotReadOnly) {
+  report({{.topic = "a", .state = "promoted"},
+          {.topic = "b", .state = "mirroring", .lag_ms = 5000, .protection = {links::Risk::none}},
+          {.topic = "c", .state = "mirroring", .protection = {links::Risk::incomplete}},
+          {.topic = "d", .state = "adopting"}});
+  EXPECT_THAT(topics(""), ElementsAre("d", "c", "b", "a"));
+  EXPECT_EQ(boost::json::serialize(link("limit=0").at("mirrored_topics")), R"(["b","c","d"])");
+}
+
 TEST_F(LinksPageTest, ParametersSelectMirrorsAndTheDetail) {
   report({{.topic = "audit"}, {.topic = "orders"}, {.topic = "orders-eu"}});
   EXPECT_THAT(topics("search=RDER"), ElementsAre("orders", "orders-eu"));

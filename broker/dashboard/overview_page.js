@@ -1,5 +1,6 @@
 // The overview: the plots of the cluster, and the tables of topics, groups and brokers.
 import {
+  PARTITION_STATES,
   addressesOf,
   atLeast,
   behindOf,
@@ -17,17 +18,23 @@ import {
   topicLink,
   topicState,
 } from './cells.js';
-import {HistoryPlots} from './history_plots.js';
+import {HistoryPlots, LINK_PLOTS} from './history_plots.js';
 import {affectedBy, hasFailedDisk, hasHungDisk, isSilent, known} from './known.js';
+import {askLinks, rolesOf} from './links_page.js';
 import {Loader, ask} from './requests.js';
-import {Table, at, separated, show} from './rows.js';
+import {Table, at, separated, show, showEach} from './rows.js';
 import {bytesPerSecond, count, counted, perSecond} from './words.js';
+
+const MIRROR = 'read-only mirror';
 
 let search = '';
 let topics = null; // the response of /api/topics
 let groups = null; // the response of /api/groups
+let pendingLinks = null; // the request for /api/links that is in flight
+let readOnly = new Map(); // maps a topic that rejects writes to the reason
 
 const plots = new HistoryPlots(at('plots-section'));
+const linkPlots = new HistoryPlots(at('standby-plots'), LINK_PLOTS);
 const topicTable = new Table(
   at('topics'),
   'Topics',
@@ -67,6 +74,23 @@ const brokerTable = new Table(
 );
 const topicLoader = new Loader(at('topics'));
 const groupLoader = new Loader(at('groups'));
+const linkLoader = new Loader(at('roles'));
+
+function showLinks(links) {
+  const items = links.map((link) => ({key: link.name, link}));
+  showEach(at('roles'), 'li', items, (item, {link}) => {
+    item.className = 'box';
+    show(item, [rolesOf(link), ' · ', {...name(`Link ${link.name}`), link: '#links'}]);
+  });
+  at('standby-history').hidden = links.every((link) => link.mirrored_topics.length === 0);
+  readOnly = new Map(
+    links.flatMap((link) => [
+      ...link.mirrored_topics.map((topic) => [topic, MIRROR]),
+      ...link.fenced_topics.map((topic) => [topic, 'fenced']),
+    ]),
+  );
+  showTopics();
+}
 
 function showFacts() {
   const {brokers, controller, topics: topicCount, partitions} = known.cluster;
@@ -98,15 +122,19 @@ function showTopics() {
       'under-replicated': lacking - copying,
       copying,
     });
+    // The rates count only the writes of producers.
+    const isMirror = readOnly.get(each.topic) === MIRROR;
+    // "In sync" is about the replicas, but would be read as "in sync with the source".
+    const hidesState = isMirror && state[0] === PARTITION_STATES['in-sync'];
     return {
       key: each.topic,
       kind: state[0].kind === 'bad' ? 'broken' : '',
       cells: [
         topicLink(each.topic),
-        rate(each.records_per_second, perSecond),
-        rate(each.bytes_per_second, bytesPerSecond),
+        isMirror ? quiet('–') : rate(each.records_per_second, perSecond),
+        isMirror ? quiet('–') : rate(each.bytes_per_second, bytesPerSecond),
         count(each.partitions),
-        state,
+        separated([readOnly.get(each.topic), !hidesState && state]),
       ],
     };
   });
@@ -224,10 +252,15 @@ export const overviewPage = {
 
   async refresh(histories) {
     this.reportChanged();
+    // A controller that hangs must not delay the next refresh.
+    pendingLinks ??= linkLoader
+      .load(askLinks({limit: 0}), showLinks)
+      .finally(() => (pendingLinks = null));
     await Promise.all([
       plots.refresh(histories).then(showBrokers),
       // The request for the histories also updates the broker's topic rates.
       Promise.allSettled([histories]).then(loadTopics),
+      linkPlots.refresh(histories),
       groupLoader.load(ask('api/groups'), (response) => {
         groups = response;
         showGroups();

@@ -38,7 +38,7 @@ export function ticksTo(top) {
 class Plot {
   // `format` formats a value and `tick` an axis label. The axis reaches at least `leastTop`.
   // `lines` is [{column, name, tone}]. A line without a tone is not drawn: only its value is shown,
-  // with its own `format`.
+  // with its own `format`. A line's `absent` is the text for a missing value.
   constructor({title, format, tick, leastTop, lines}) {
     Object.assign(this, {
       title,
@@ -76,9 +76,9 @@ class Plot {
     if (this.width < LEFT * 2) return;
     const seen = this.drawn
       .flatMap(({column}) => samples.map((sample) => sample[column]))
-      .filter((value) => value !== null);
-    this.highest = Math.max(0, ...seen);
-    const ticks = ticksTo(Math.max(this.leastTop, this.highest));
+      .filter(Number.isFinite);
+    this.highest = seen.length > 0 ? Math.max(...seen) : undefined;
+    const ticks = ticksTo(Math.max(this.leastTop, ...seen));
     this.top = ticks.at(-1);
     const parts = samples
       .filter(({absent}) => absent.length > 0)
@@ -137,7 +137,7 @@ class Plot {
   runs(samples, column) {
     const runs = [[]];
     for (const sample of samples) {
-      if (sample[column] === null) runs.push([]);
+      if (!Number.isFinite(sample[column])) runs.push([]);
       else runs.at(-1).push(sample);
     }
     return runs.filter((run) => run.length > 0);
@@ -145,10 +145,10 @@ class Plot {
 
   // Shows the values of the sample under the cursor, or else of the latest one.
   tell(sample, isPointedAt) {
-    const values = this.lines.map(({column, name, tone, format = this.format}) => {
+    const values = this.lines.map(({column, name, tone, format = this.format, absent = '–'}) => {
       const value = sample?.[column] ?? null;
       return {
-        text: `${name ? `${name} ` : ''}${value === null ? '–' : format(value)}`,
+        text: `${name ? `${name} ` : ''}${value === null ? absent : format(value)}`,
         kind: `value ${this.drawn.length > 1 ? tone : ''}`,
       };
     });
@@ -157,7 +157,7 @@ class Plot {
     this.picture.setAttribute(
       'aria-label',
       `${this.title}. ${isPointedAt ? clockWithSeconds(sample.at_ms) : 'Now'}: ${now}. ` +
-        `Highest: ${this.format(this.highest ?? 0)}.`,
+        `Highest: ${this.highest === undefined ? 'unknown' : this.format(this.highest)}.`,
     );
     if (!this.cursor) return;
     this.cursor.setAttribute('visibility', isPointedAt ? 'visible' : 'hidden');

@@ -15,7 +15,7 @@ import {
   unknown,
 } from './cells.js';
 import {isOnlyCopying, isSilent} from './known.js';
-import {mirrorNotice} from './links_page.js';
+import {askLinks, readOnlyNotice} from './links_page.js';
 import {recordViewer} from './record_viewer.js';
 import {Loader, RequestFailed, ask, withQuery} from './requests.js';
 import {Table, at, separated, show} from './rows.js';
@@ -25,7 +25,7 @@ let topic = null;
 let showsRecords = false;
 let described = null; // the response of /api/topic
 let groups = null; // the response of /api/groups
-let mirrorLink = null; // the entry of /api/links that has the topic as a read-only mirror
+let mirrorLink = null; // the entry of /api/links that mirrors or has fenced the topic
 
 const partitionTable = new Table(
   at('topic-partitions'),
@@ -179,28 +179,22 @@ function loadGroups() {
 }
 
 function showMirror() {
-  const mirror = mirrorLink?.mirrors[0];
-  const severity = {stopped: 'error', stalled: 'warning'}[mirror?.state] ?? '';
-  Object.assign(at('topic-mirror'), {hidden: !mirror, className: `box ${severity}`});
-  if (mirror) show(at('topic-mirror'), mirrorNotice(mirrorLink, mirror));
+  const {severity, text} = mirrorLink ? readOnlyNotice(mirrorLink, topic) : {};
+  Object.assign(at('topic-mirror'), {hidden: !text, className: `box ${severity ?? ''}`});
+  if (text) show(at('topic-mirror'), text);
 }
 
-const linkWithMirror = ({links}) =>
-  links.find(({mirrors}) => mirrors.some(({state}) => state !== 'promoted'));
-
-// Only the lag needs the controller, so the page of an ordinary topic does not ask it.
+// Only the protection needs the controller, so the page of an ordinary topic does not ask it.
 async function loadMirror() {
   const asked = topic;
+  const blocksWrites = (each) => [...each.mirrored_topics, ...each.fenced_topics].includes(asked);
   let link = mirrorLink;
   try {
-    link ??= linkWithMirror(await ask('api/links', {topic: asked, lag: false}));
-    if (link) link = linkWithMirror(await ask('api/links', {topic: asked, link: link.name}));
+    link ??= (await ask('api/links', {topic: asked, lag: false})).links.find(blocksWrites);
+    if (link) link = (await askLinks({topic: asked, link: link.name})).find(blocksWrites);
   } catch (error) {
     if (!(error instanceof RequestFailed)) throw error;
-    if (error.status === 404) link = null;
-    const problem = `The state of the mirror is unknown. ${error.message}`;
-    const unknownState = {state: 'unknown', lag_records: -1, lag_ms: -1, problem};
-    if (link) Object.assign(link.mirrors[0], unknownState);
+    if (link) link.failure = `These figures are outdated. ${error.message}`;
   }
   if (asked !== topic) return;
   mirrorLink = link;

@@ -81,34 +81,68 @@ TEST_F(DashboardTest, TheBalancePageShowsSharesAndMoves) {
   expect_that_it_fits_a_phone();
 }
 
+// The page's next requests get the link `east`, with two mirrors. `change` is a script.
+void imitate_link(Browser& browser, const std::string& change = "") {
+  browser.run(std::string("const markup = `") + kMarkup + R"(`;
+    const lag = {lag_records: 1234, lag_ms: 7000};
+    const mirror = {...lag, source_topic: markup, partition_count: 1, problem: '',
+                    protection: {risk: 'unknown', age_ms: -1, reason: ''}};
+    const all = [{...mirror, topic: 'mirrored', state: 'stopped', problem: markup},
+                 {...mirror, topic: 'other', state: 'mirroring', lag_records: -1}];
+    const link = {...lag, name: 'east', state: 'active', source_cluster_id: markup,
+                  options: {source_servers: 'source:9092'}, security: 'SSL', warnings: [],
+                  syncs: [{name: 'configs', age_ms: 3000, has_succeeded: true},
+                          {name: 'topics', age_ms: 0, has_succeeded: false}],
+                  gaps: [{kind: 'link-sync', cause: markup}], is_protected: false,
+                  mirrored_topics: ['mirrored', 'other'], fenced_topics: [], moved_groups: [],
+                  mirrors_total: 5000, states: {mirroring: 4999, stopped: 1}};
+    let hasController = true;
+    const realFetch = window.fetch;
+    window.fetch = async (url, options) => {
+      if (!url.pathname.endsWith('/links')) return realFetch(url, options);
+      if (!hasController && !url.searchParams.has('lag')) return new Response('', {status: 503});
+      const wanted = url.searchParams.get('topic') ?? url.searchParams.get('search') ?? '';
+      const mirrors = all.filter(({topic}) => topic.includes(wanted));
+      return new Response(JSON.stringify({links: [{...link, mirrors}]}));
+    };)" + change +
+              "; document.dispatchEvent(new Event('visibilitychange'));");
+}
+
+TEST_F(DashboardTest, TheOverviewHasTheRoleAndOnlyTheReportedProtection) {
+  fill("copy", {"a"});
+  open(1);
+  imitate_link(browser(), "link.is_protected = true; link.mirrored_topics = ['copy']");
+  EXPECT_TRUE(shows("#roles", "Standby of source:9092 with 1 read-only mirror · protected"));
+  EXPECT_TRUE(shows("#topics", "read-only mirror"));
+  EXPECT_TRUE(shows("#standby-plots", "unknown"));
+  imitate_link(browser(), "link.lag_records = link.lag_ms = 0");
+  EXPECT_TRUE(shows("#roles", "not protected"));
+  imitate_link(browser(), "hasController = false; link.fenced_topics = ['copy']");
+  EXPECT_TRUE(shows("#roles", "protection unknown · Fenced: 1 read-only topic"));
+  browser().follow_link("copy");
+  EXPECT_TRUE(shows("#topic-mirror", "Link east has fenced this topic"));
+}
+
+TEST_F(DashboardTest, CommandsOfALinkAreQuotedAndNameTheTopicsOfTheSource) {
+  open(1, "links");
+  imitate_link(browser(), R"(
+      link.options = {source_servers: "a'; $b:1", prefix: 'east.', source_prefix: ''};
+      link.gaps = [{kind: 'link-split', topic: 'east.eu.orders', cause: 'Split.'}])");
+  EXPECT_TRUE(shows(".commands",
+                    R"(fence --bootstrap-server 'a'\''; $b:1' --name east --topic 'eu\.orders')"));
+}
+
 TEST_F(DashboardTest, LinksAndMirrorsAppearOnlyIfTheClusterHasThem) {
   fill("mirrored", {"a"});
   browser().resize(360, 800);
   open(1, "links");
   ASSERT_TRUE(shows("#links-none", "The cluster has no links."));
   EXPECT_EQ(browser().text("#links-entry"), "");
-  // The page's next requests get a link with two mirrors.
-  browser().run(std::string("const markup = `") + kMarkup + R"(`;
-    const realFetch = window.fetch;
-    window.fetch = async (url, options) => {
-      if (!url.pathname.endsWith('/links')) return realFetch(url, options);
-      const lag = {lag_records: 1234, lag_ms: 7000};
-      const mirror = {...lag, source_topic: markup, partition_count: 1, problem: ''};
-      const wanted = url.searchParams.get('topic') ?? url.searchParams.get('search') ?? '';
-      const mirrors = [{...mirror, topic: 'mirrored', state: 'stopped', problem: markup},
-                       {...mirror, topic: 'other', state: 'mirroring', lag_records: -1}]
-          .filter(({topic}) => topic.includes(wanted));
-      const link = {...lag, name: 'east', state: 'active', source_cluster_id: markup, mirrors,
-                    options: {source_servers: 'source:9092'}, security: 'SSL', warnings: [],
-                    syncs: [{name: 'configs', age_ms: 3000, error: markup}],
-                    mirrors_total: 5000, states: {mirroring: 4999, stopped: 1}};
-      return new Response(JSON.stringify({links: [link]}));
-    };
-    document.dispatchEvent(new Event('visibilitychange'));)");
+  imitate_link(browser());
   ASSERT_TRUE(shows("#links-list", "lag in records: 1,234 · lag in time: 7 s"));
   EXPECT_TRUE(shows("#links-entry", "Links"));
-  EXPECT_TRUE(shows("#links-list", "Age of the syncs: configs 3 s"));
-  EXPECT_TRUE(shows("#links-list", "mirroring\tunknown\t7 s"));
+  EXPECT_TRUE(shows("#links-list", "Age of the syncs: configs 3 s, topics unknown"));
+  EXPECT_TRUE(shows("#links-list", "mirroring, not protected\tunknown"));
   EXPECT_TRUE(shows("#links-list", "The table shows 2 of 5,000."));
   for (const char* place : {"#links-list .facts", "#links-list li", "#links-list tr.broken"})
     EXPECT_TRUE(shows(place, kMarkup));
