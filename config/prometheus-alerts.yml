@@ -246,6 +246,22 @@ groups:
           summary: >-
             Partitions of link {{ $labels.link }} that have stopped mirroring: {{ $value }}.
             `quokka explain` shows the cause
+      - alert: KafkaLinkSplit
+        expr: max by (job, link) (kafka_server_link_splittopics) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Promoted topics of link {{ $labels.link }} whose source still takes writes:
+            {{ $value }}. `quokka explain` shows how to stop them
+      - alert: KafkaLinkUnprotected
+        expr: max by (job, link) (kafka_server_link_protected) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Link {{ $labels.link }} is not protected, so a failover may be incomplete.
+            `quokka link status` shows the cause
       # The lag also grows while the source cannot be reached.
       - alert: KafkaMirrorBehind
         expr: >-

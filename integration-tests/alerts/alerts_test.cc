@@ -422,7 +422,8 @@ TEST_F(AlertsTest, KafkaMirrorStoppedWhenTheSourceTopicIsDeleted) {
   EXPECT_THAT(report_of({"preflight", "--back", "--json"}), HasSubstr("link-mirrors"));
 
   source_admin.delete_topic("outage");
-  expect_alert("KafkaMirrorStopped", R"(link east that have stopped mirroring: 1\.)");
+  expect_alert("KafkaMirrorStopped", R"(link east that have stopped mirroring: 1\.)",
+               {"KafkaLinkUnprotected"});
   // This page makes the controller poll the leaders, which `explain` does not.
   EXPECT_TRUE(prometheus_shows([] {
     return cluster->page(not_the_controller(), "/api/links").find(R"("states":{"stopped":1})") !=

@@ -31,6 +31,24 @@ TEST_F(LinkAlertsTest, KafkaMirrorBehindWhenAMirrorLagsThatIsNeitherPausedNorSto
                "Link east is 2m 0s behind its source. `quokka link status` shows the topics");
 }
 
+TEST_F(LinkAlertsTest, KafkaLinkUnprotectedWhenItLastsAcrossAControllerFailover) {
+  input_ = R"(
+      {series: 'kafka_server_link_protected{link="east",instance="a"}', values: '1x10 0x6 stale'},
+      {series: 'kafka_server_link_protected{link="east",instance="b"}', values: '_x18 0x8'},)";
+  add(R"(kafka_server_link_protected{link="north"})", 1, 1);
+  expect_alert("severity: warning, link: east",
+               "Link east is not protected, so a failover may be incomplete. `quokka link status` "
+               "shows the cause");
+}
+
+TEST_F(LinkAlertsTest, KafkaLinkSplitWhenTheSourceTakesWritesAfterAFailover) {
+  add(R"(kafka_server_link_splittopics{link="east"})", 0, 2);
+  add(R"(kafka_server_link_splittopics{link="north"})", 0, 0);
+  expect_alert("severity: critical, link: east",
+               "Promoted topics of link east whose source still takes writes: 2. `quokka explain` "
+               "shows how to stop them");
+}
+
 TEST_F(LinkAlertsTest, KafkaLinkSyncFailsWhenItsAgeStaysHigh) {
   add(R"(kafka_server_link_syncageseconds{link="east",sync="offsets"})", 5, 600);
   add(R"(kafka_server_link_syncageseconds{link="east",sync="topics"})", 5, 5);
