@@ -157,6 +157,15 @@ TEST_F(PreflightTest, MirrorsBlockTheWayBackUntilTheyArePromoted) {
   EXPECT_EQ(assessed().verdict, Verdict::ready);
 }
 
+TEST_F(PreflightTest, FencedTopicsBlockTheWayBack) {
+  go_back({3, 9}, KafkaRelease{3, 9});
+  cluster().links.push_back(
+      {.name = "east", .state = links::LinkState::ended, .fenced_topics = {"audit", "orders"}});
+  ASSERT_THAT(findings(), ElementsAre("error link-fenced: link east"));
+  EXPECT_THAT(assessed().problems.front().cause, HasSubstr("fenced topics: audit, orders."));
+  EXPECT_EQ(assessed().verdict, Verdict::blocked);
+}
+
 TEST_F(PreflightTest, ReplacesTheControllerLast) {
   EXPECT_THAT(findings(), IsEmpty());
   EXPECT_EQ(assessed().verdict, Verdict::ready);
