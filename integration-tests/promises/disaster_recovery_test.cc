@@ -80,7 +80,8 @@ class DisasterRecoveryGuideTest : public testing::Test {
     const Values read = produce_orders(east_, "read", 60);
     ASSERT_THAT(consume_orders(east_, read.size()), UnorderedElementsAreArray(read));
     ASSERT_TRUE(guide_.follow("Create the link"));
-    ASSERT_TRUE(guide_.follow("Watch the lag"));
+    ASSERT_TRUE(guide_.follow("Check the protection"));
+    ASSERT_TRUE(guide_.follow("Run a drill"));
     unread_ = produce_orders(east_, "unread", 40);
     TransactionalClient interrupted(east_.bootstrap(), "checkout");
     interrupted.begin();
@@ -104,6 +105,8 @@ class DisasterRecoveryGuideTest : public testing::Test {
   void bring_east_back() {
     east_.start_all_brokers();
     const Values lost = produce_orders(east_, "only-in-east", 4);
+    ASSERT_TRUE(guide_.follow("Fence east"));
+    EXPECT_NE(try_to_write(east_), RdKafka::ERR_NO_ERROR);
     std::string saved;
     for (const int id : east_.broker_ids()) {
       guide_.set_variable("DATA_DIR", east_.data_directory(id));
