@@ -49,7 +49,7 @@ export function commandsOf(link) {
   if (link.fenced_topics.length > 0) {
     if (source) offer('Make this cluster the standby', 'reverse', here, from(source));
     offer('Take writes again, if the applications belong here', 'unfence');
-  } else if (link.states.promoted) {
+  } else if (link.states.promoted > link.reversed_total) {
     const purpose = 'If the applications belong here, make a Quokka source the standby';
     offer(purpose, 'reverse', source, from(here));
     offer('After a drill, mirror again and set the records written here aside', 'revert');

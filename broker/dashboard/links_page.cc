@@ -52,6 +52,7 @@ void select_mirrors(const links::LinkReport& link, const MirrorSelection& select
                            [&](size_t index) { return urgency_of(link.mirrors[index]); });
   json["mirrors_total"] = matches.size();
   json["mirrored_topics"] = std::move(read_only);
+  json["reversed_total"] = std::ranges::count_if(link.mirrors, &links::MirrorReport::is_reversed);
   json["states"] = boost::json::object(states.begin(), states.end());
   matches.resize(std::min(matches.size(), selection.limit));
   boost::json::array listed;

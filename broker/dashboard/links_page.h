@@ -10,8 +10,8 @@
 namespace quokka {
 
 // The response is a LinksReport. Each link also has `states`, which counts all its mirrors by
-// state, `mirrored_topics`, which names all that are not promoted, and `mirrors_total`, which
-// counts those that match. Mirrors that need attention are first.
+// state, `mirrored_topics`, which names all that are not promoted, `reversed_total`, and
+// `mirrors_total`, which counts those that match. Mirrors that need attention are first.
 //
 //   link=east       only this link
 //   topic=orders    only this mirror

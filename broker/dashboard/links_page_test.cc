@@ -75,11 +75,12 @@ TEST_F(LinksPageTest, MirrorsThatNeedAttentionComeFirstAndAllAreCounted) {
 }
 
 TEST_F(LinksPageTest, UnprotectedMirrorsPrecedeProtectedOnesAndPromotedOnesAreNotReadOnly) {
-  report({{.topic = "a", .state = "promoted"},
+  report({{.topic = "a", .state = "promoted", .is_reversed = true},
           {.topic = "b", .state = "mirroring", .lag_ms = 5000, .protection = {links::Risk::none}},
           {.topic = "c", .state = "mirroring", .protection = {links::Risk::incomplete}},
           {.topic = "d", .state = "adopting"}});
   EXPECT_THAT(topics(""), ElementsAre("d", "c", "b", "a"));
+  EXPECT_EQ(link("limit=0").at("reversed_total"), 1);
   EXPECT_EQ(boost::json::serialize(link("limit=0").at("mirrored_topics")), R"(["b","c","d"])");
 }
 
