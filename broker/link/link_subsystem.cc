@@ -101,6 +101,7 @@ void LinkSubsystem::tick() {
 }
 
 void LinkSubsystem::find_problems(const Question& question, Function<void(Problems)> done) {
+  follow_controller();
   done(parts_->coordinator ? parts_->coordinator->find_problems(question) : Problems());
 }
 

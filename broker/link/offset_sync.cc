@@ -40,9 +40,11 @@ Async<Status> OffsetSync::run() {
   }
   const Result<SourceCluster> source = co_await control_.source().describe_topics(topics);
   if (!source) co_return source.error();
+  const LinkProgress earlier = facts.progress;
   SourceGroups read =
       co_await read_source_groups(control_.source(), *source, link->options, stable);
   if (read.status) read.status = co_await check_unlisted_groups(read.groups);
+  skip_finished_records(read.groups, *link, earlier);
   ledger_.begin(link, *source, std::move(read.groups), read.status.ok(), began);
   for (const auto& [id, group] : ledger_.groups()) {
     known_groups_.insert(id);

@@ -76,7 +76,7 @@ Result<int16_t> common_version(const ApiVersionsResponse& offered, ApiKey api) {
       {ApiKey::LIST_OFFSETS, {2, 5}},     {ApiKey::DESCRIBE_CONFIGS, {1, 2}},
       {ApiKey::LIST_GROUPS, {0, 4}},      {ApiKey::OFFSET_FETCH, {2, 8}},
       {ApiKey::DESCRIBE_ACLS, {1, 2}},    {ApiKey::FIND_COORDINATOR, {0, 2}},
-      {ApiKey::DESCRIBE_CLUSTER, {0, 0}}, {ApiKey::DESCRIBE_SHARE_GROUP_OFFSETS, {0, 0}}};
+      {ApiKey::DESCRIBE_CLUSTER, {0, 0}}, {ApiKey::DESCRIBE_SHARE_GROUP_OFFSETS, {0, 1}}};
   const auto [lowest, highest] = ranges.at(api);
   const auto key = static_cast<int16_t>(api);
   for (const auto& each : offered.api_keys)

@@ -86,13 +86,14 @@ Async<Status> read_starts(const GroupReading& reading, const HostPort& broker, G
   Status status;
   for (const auto& group : response->message.groups) {
     if (status) status = check_group(group.error_code, group.group_id);
-    auto& offsets = reading.groups[std::string(group.group_id)].offsets;
+    SourceGroup& found = reading.groups[std::string(group.group_id)];
     for (const auto& topic : group.topics) {
       for (const auto& each : topic.partitions) {
         if (status) status = check_group(each.error_code, group.group_id);
-        if (each.error_code == ErrorCode::NONE && each.start_offset.value >= 0)
-          offsets[{std::string(topic.topic_name), each.partition_index}].offset =
-              each.start_offset.value;
+        if (each.error_code != ErrorCode::NONE || each.start_offset.value < 0) continue;
+        const TopicPartition partition{std::string(topic.topic_name), each.partition_index};
+        found.offsets[partition].offset = each.start_offset.value;
+        if (each.lag == 0) found.finished.push_back(partition);
       }
     }
   }

@@ -28,7 +28,9 @@ void plan_failover(const Link& link, const std::vector<std::string>& selected,
   std::ranges::copy(facts.obstacles, std::back_inserter(report.warnings));
   std::vector<std::string> unproven;
   for (const std::string& topic : topics)
-    if (protection_of(link, topic, facts, facts.polled_at).age_ms < 0) unproven.push_back(topic);
+    if (link.mirrors.at(topic).is_fetched() &&
+        protection_of(link, topic, facts, facts.polled_at).age_ms < 0)
+      unproven.push_back(topic);
   if (!unproven.empty())
     report.warnings.push_back("It is unknown up to which moment these mirrors are complete: " +
                               list_text(unproven) + ".");

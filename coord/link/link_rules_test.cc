@@ -197,6 +197,14 @@ TEST(OffsetLedger, ALaggingMirrorHoldsBackOnlyItsStreamsApplication) {
   EXPECT_EQ(round(12, 300, 300), "billing9shop9");
 }
 
+TEST(OffsetLedger, AShareGroupWithoutLagHasFinishedWhatWasMirroredBefore) {
+  GroupsById groups{{"busy", {.offsets = {{kOrders0, {4, ""}}}}}};
+  (groups["idle"] = groups["busy"]).finished = {kOrders0};
+  skip_finished_records(groups, link_of_orders(), facts_with(PartitionPhase::copying).progress);
+  EXPECT_EQ(groups["busy"].offsets[kOrders0].offset, 4);
+  EXPECT_EQ(groups["idle"].offsets[kOrders0].offset, 9);
+}
+
 TEST(Protection, NeedsARecentProofOfEveryPartitionThatTheSourceHas) {
   const auto verdict = [](const LinkFacts& facts, int64_t seconds_later = 0) {
     const Protection found =

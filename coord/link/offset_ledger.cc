@@ -4,6 +4,22 @@
 
 namespace quokka::links {
 
+void skip_finished_records(GroupsById& groups, const Link& link, const LinkProgress& earlier) {
+  std::map<std::string_view, const Mirror*> mirrors;
+  for (const auto& [topic, mirror] : link.mirrors)
+    if (mirror.state == MirrorState::mirroring) mirrors[mirror.source_topic] = &mirror;
+  for (auto& [id, group] : groups) {
+    for (const TopicPartition& each : group.finished) {
+      const auto mirror = mirrors.find(each.topic);
+      const auto* local =
+          mirror == mirrors.end() ? nullptr : earlier.find(*mirror->second, each.partition.value);
+      int64_t& start = group.offsets.at(each).offset;
+      if (local != nullptr && local->phase == PartitionPhase::copying)
+        start = std::max(start, local->high_watermark);
+    }
+  }
+}
+
 void OffsetLedger::begin(LinkPtr link, const SourceCluster& source, GroupsById groups,
                          bool is_complete, WallTime read_at) {
   constexpr int32_t kBusyRounds = 60;

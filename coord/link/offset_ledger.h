@@ -20,10 +20,15 @@ struct SourceGroup {
   std::string protocol_type{};
   bool has_members = false;
   std::map<TopicPartition, Committed> offsets{};  // of a share group: its start offsets
+  std::vector<TopicPartition> finished{};         // where a share group has no lag
 
   bool is_share() const { return protocol_type == "share"; }
 };
 using GroupsById = std::map<std::string, SourceGroup>;
+
+// Kafka's start offset of a share group trails the last acknowledged batch. A group without lag has
+// finished all that was mirrored at the poll `earlier`, which must precede the read of the groups.
+void skip_finished_records(GroupsById& groups, const Link& link, const LinkProgress& earlier);
 
 // An application's input offsets should not get ahead of its mirrored output, or a failover would
 // lose results. So a round reads the offsets, then the ends of the source's partitions, and writes

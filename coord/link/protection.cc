@@ -56,7 +56,7 @@ LinkGap gap_of_tail(const std::string& topic, const SourceTail& tail, MonoTime n
       grows ? "link-split" : "link-diverged", topic,
       fmt::format(
           "Topic {} was promoted here, but the source {} {} offsets that this cluster lacks.",
-          topic, grows ? "still takes writes, and has" : "has", tail.offsets),
+          topic, grows ? "has taken writes in the last minute, and has" : "has", tail.offsets),
       "If the applications belong here, stop the source's writes with `quokka link fence` on the "
       "source, or with a Deny ACL in Kafka. Then `quokka link reverse` there sets those records "
       "aside. "

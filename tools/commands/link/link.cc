@@ -89,8 +89,11 @@ Result<LinksReport> complete(const LinkInvocation& invocation, LinkCommand comma
 
 Status run_command(const LinkInvocation& invocation, const LinkCommand& command,
                    BlockingClient& client) {
-  const Result<LinksReport> first = send_command(
-      invocation, command, "The controller, ZooKeeper or the source does not respond.", client);
+  const Result<LinksReport> first =
+      send_command(invocation, command,
+                   "The controller has not responded, or waits for a broker, ZooKeeper or the "
+                   "source. `quokka link status` shows whether it has begun.",
+                   client);
   if (!first) return first.error();
   if (!invocation.prints_json) std::cout << link_plan_text(*first) << std::flush;
   Result<LinksReport> last =

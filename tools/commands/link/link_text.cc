@@ -222,7 +222,8 @@ std::string link_result_text(const links::LinkCommand& command, const links::Lin
     case LinkAction::reverse:
     case LinkAction::revert:
       return "The topics mirror the other cluster. If this one had extra records, the brokers' "
-             "logs name the -stray directories that keep them.\n";
+             "logs name the -stray directories that keep them. Those that were only in remote "
+             "storage stay there until their retention ends.\n";
     case LinkAction::pause:
       return "The mirrors are paused.\n";
     case LinkAction::resume:
