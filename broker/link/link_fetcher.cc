@@ -213,11 +213,19 @@ void LinkFetcher::route(MirroredPartition& partition, const SourceCluster& clust
   partition.route = {broker->second, leader, metadata_at_};
 }
 
-void LinkFetcher::allow_differences(const std::vector<Uuid>& mirrors) {
+void LinkFetcher::allow_differences(const std::vector<Uuid>& mirrors, bool is_allowed) {
   if (mirrors.empty()) return;
-  for (const Uuid& id : mirrors) may_differ_until_[id] = scope_.loop().now() + kPermissionLifetime;
-  for (const auto& [name, partition] : partitions_)
-    if (may_differ_until_.contains(partition->mirror_id)) partition->cursor.allow_differences(true);
+  for (const Uuid& id : mirrors) {
+    may_differ_until_.erase(id);
+    if (is_allowed) may_differ_until_[id] = scope_.loop().now() + kPermissionLifetime;
+  }
+  for (const auto& [name, partition] : partitions_) {
+    const bool may_differ = may_differ_until_.contains(partition->mirror_id);
+    partition->cursor.allow_differences(may_differ);
+    if (!may_differ || !partition->lacks_start() || !partition->cursor.may_append()) continue;
+    partition->restart();
+    place(partition);
+  }
 }
 
 void LinkFetcher::seal(const std::vector<SealOrder>& orders) {

@@ -84,11 +84,38 @@ void MirrorChecker::finish(const Item& item, const Status& status,
   place_(item.partition);
 }
 
+Async<ListedOffsets> MirrorChecker::ask_retained(const Items& items, const ListedOffsets& starts) {
+  constexpr int64_t kClockSkewMs = 600'000;
+  ListedOffsets retained;
+  std::map<int64_t, LeaderEpochsByPartition> by_retention;
+  for (const Item& item : items) {
+    const TopicPartition& source = item.partition->source;
+    const MirrorFacts facts = facts_of(*item.partition->log.replica());
+    const LogConfig& config = *facts.config;
+    if (!starts.at(source) || facts.log_start <= *starts.at(source) ||
+        !item.partition->follows_deletions)
+      continue;
+    if (!config.cleanup_delete || (config.retention_ms < 0 && config.retention_bytes < 0))
+      retained.emplace(source, starts.at(source));
+    else if (config.retention_bytes < 0)
+      by_retention[config.retention_ms][source] = item.route.leader.epoch;
+  }
+  for (const auto& each : by_retention) {
+    const int64_t since_ms =
+        std::max<int64_t>(0, scope_.loop().wall_now().ms + kClockSkewMs - each.first);
+    ListedOffsets listed = co_await source_.list_offsets(items.front().route.address, each.second,
+                                                         OffsetKind::log_start, since_ms);
+    retained.merge(listed);
+  }
+  co_return retained;
+}
+
 Async<bool> MirrorChecker::ask_bounds(Items items) {
   LeaderEpochsByPartition asked;
   for (const Item& item : items) asked[item.partition->source] = item.route.leader.epoch;
   const HostPort broker = items.front().route.address;
   const ListedOffsets starts = co_await source_.list_offsets(broker, asked, OffsetKind::log_start);
+  const ListedOffsets retained = co_await ask_retained(items, starts);
   const MonoTime asked_at = scope_.loop().now();
   ListedOffsets ends = starts;
   if (std::ranges::any_of(starts, [](const auto& each) { return each.second.ok(); }))
@@ -99,7 +126,10 @@ Async<bool> MirrorChecker::ask_bounds(Items items) {
     const Status status = !end ? end.error() : !start ? start.error() : Status();
     finish(item, status, [&] {
       const MirrorFacts facts = facts_of(*partition.log.replica());
-      const MirrorCursor::LocalLog log = local_log_of(partition, facts, scope_.loop().now());
+      MirrorCursor::LocalLog log = local_log_of(partition, facts, scope_.loop().now());
+      const auto kept = retained.find(partition.source);
+      log.lacks_start = kept != retained.end() && kept->second && *kept->second < log.first;
+      partition.lacked_end = log.lacks_start ? log.first : Offset();
       partition.log_end = facts.log_end;
       if (facts.log_end == Offset(0))
         partition.first_offset = *start;

@@ -40,6 +40,9 @@ class MirrorChecker {
 
   void begin_steps();
   Async<bool> ask_bounds(Items items);
+  // Returns the first offsets of the source that the mirrors' retention would keep, where a mirror
+  // starts later than the source.
+  Async<ListedOffsets> ask_retained(const Items& items, const ListedOffsets& starts);
   Async<bool> compare_all(std::string broker);
   Async<bool> compare(Items items);
   Async<bool> compare_fetched(const Item& item, bool is_first, Bytes fetched);

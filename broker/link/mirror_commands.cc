@@ -36,6 +36,11 @@ Async<Result<LinksReport>> run_mirror_command(LinkControl& control, const LinkCo
         why_not_copying(*control.link(), command, topics, facts, control.loop().now());
     if (!obstacle) co_return obstacle.error();
     report->waits_for = *obstacle;
+    if (obstacle->empty() && (command.accepts_differences || action == LinkAction::reverse ||
+                              action == LinkAction::revert)) {
+      const LinkCommand any{.accepts_differences = true};
+      co_await control.poll(realigned_by(any, *control.link(), topics), true);
+    }
   }
   co_return report;
 }

@@ -14,13 +14,17 @@ constexpr Duration kTransientFor = Duration::seconds(2);
 // With a tiny delete.retention.ms, no reader could keep up.
 constexpr Duration kOutdatedAfterMin = Duration::seconds(60);
 
-MirrorCursor::History history_of(const Mirror& mirror, PartitionIndex partition) {
-  const auto index = static_cast<size_t>(partition.value);
+MirrorCursor::History history_of(const Mirror& mirror, const Partition& replica) {
+  const auto index = static_cast<size_t>(replica.name().partition.value);
   MirrorCursor::History history{.is_adopted = mirror.is_adopted};
   if (mirror.state == MirrorState::reversing)
     history.fork = Offset(index < mirror.fork_offsets.size() ? mirror.fork_offsets[index] : -1);
   if (index < mirror.source_epochs.size() && guard_on("L17 epoch"))
     history.source_epoch = LeaderEpoch(mirror.source_epochs[index]);
+  if (index < std::min(mirror.past_forks.size(), mirror.past_epochs.size()))
+    if (const int32_t last = replica.state().last_epoch.value;
+        last >= 0 && last < mirror.past_epochs[index])
+      history.fork = Offset(mirror.past_forks[index]);
   return history;
 }
 
@@ -48,7 +52,7 @@ MirroredPartition::MirroredPartition(MirrorLog of, const Mirror& mirror, const M
       attempt(mirror.attempt),
       source{mirror.source_topic, log.replica()->name().partition},
       source_topic_id(mirror.source_topic_id),
-      cursor(history_of(mirror, source.partition)),
+      cursor(history_of(mirror, *log.replica())),
       lag(loop.now(), estimated_lag(facts, mirror, loop.wall_now())),
       log_end(facts.log_end),
       followed_start(facts.log_start),
@@ -130,6 +134,7 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   told.has_checked_followers = facts.has_checked_followers;
   told.is_under_min_isr = facts.is_under_min_isr;
   told.has_transactions = facts.has_transactions;
+  told.lacks_start = lacks_start();
   if (cursor.is_proven()) proven_at_ = lag.complete_at();
   if (proven_at_) told.proof_age_ms = (now - *proven_at_).to_millis();
   lag.describe(now, told);

@@ -40,6 +40,7 @@ struct MirroredPartition {
   bool awaits_followers();
   // Skipped records may include an abort marker, so the records before them are deleted first.
   bool awaits_deletion() const;
+  bool lacks_start() const { return lacked_end > source_start; }
   bool is_outdated(const LogConfig& config, MonoTime now) const;
   Offset position() const { return std::max(high_watermark_, source_start); }
   PartitionProgress progress(MonoTime now);
@@ -78,6 +79,7 @@ struct MirroredPartition {
   MonoTime retry_at;
   Offset log_end, source_start, followed_start;
   Offset first_offset;  // the source's log start offset when this log was last empty, or -1
+  Offset lacked_end;  // The source had unexpired records below this log start offset, or it is -1.
   int32_t probe_misses = 0;
   std::string stored_stop;  // the reason, if ZooKeeper lists the partition as stopped
   bool is_sealing = false;

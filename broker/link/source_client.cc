@@ -229,9 +229,9 @@ Async<Result<SourceCluster>> SourceClient::describe_everywhere(std::vector<std::
 }
 
 Async<ListedOffsets> SourceClient::list_offsets(HostPort leader, LeaderEpochsByPartition partitions,
-                                                OffsetKind kind) {
+                                                OffsetKind kind, int64_t since_ms) {
   using Topic = ListOffsetsRequest::ListOffsetsTopic;
-  constexpr int64_t kLatest = -1, kEarliest = -2;
+  constexpr int64_t kLatest = -1;
   // With this replica id, the latest offset is the log end offset.
   constexpr BrokerId kConsumer{-1}, kDebuggingConsumer{-2};
   std::vector<TopicPartition> names;
@@ -239,7 +239,7 @@ Async<ListedOffsets> SourceClient::list_offsets(HostPort leader, LeaderEpochsByP
   const ByTopic<Topic, Topic::ListOffsetsPartition> asked(
       names, &Topic::name, &Topic::partitions, [&](const TopicPartition& each) {
         return Topic::ListOffsetsPartition{each.partition, partitions.at(each),
-                                           kind == OffsetKind::log_start ? kEarliest : kLatest};
+                                           kind == OffsetKind::log_start ? since_ms : kLatest};
       });
   const ListOffsetsRequest request{kind == OffsetKind::log_end ? kDebuggingConsumer : kConsumer,
                                    static_cast<int8_t>(kind == OffsetKind::last_stable),

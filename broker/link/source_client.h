@@ -52,9 +52,9 @@ class SourceClient {
   // Asks all brokers, because one that is cut off from its cluster may name former leaders.
   Async<Result<SourceCluster>> describe_everywhere(std::vector<std::string> topics);
 
-  // Every partition gets a result.
+  // Every partition gets a result. For log_start, `since_ms` skips the older records.
   Async<ListedOffsets> list_offsets(HostPort leader, LeaderEpochsByPartition partitions,
-                                    OffsetKind kind);
+                                    OffsetKind kind, int64_t since_ms = -2);
   // The same for partitions of `cluster` with any leaders.
   Async<ListedOffsets> list_offsets(const SourceCluster& cluster,
                                     const std::vector<TopicPartition>& partitions, OffsetKind kind);

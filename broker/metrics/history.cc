@@ -44,7 +44,7 @@ MedianAndTail times_of(const Timing& timing) {
 // Totals that were not updated are unknown. The bytes decrease when a link is deleted.
 std::array<float, 3> mirroring_columns(const MetricHistory::Mirroring& before,
                                        const MetricHistory::Mirroring& now) {
-  if (now.at <= before.at) return {kNothing, kNothing, kNothing};
+  if (before.at == MonoTime() || now.at <= before.at) return {kNothing, kNothing, kNothing};
   const auto known = [](int64_t value) { return value < 0 ? kNothing : static_cast<float>(value); };
   const float seconds = static_cast<float>((now.at - before.at).us) / 1e6F;
   return {known(static_cast<int64_t>(now.bytes - before.bytes)) / seconds, known(now.lag_records),

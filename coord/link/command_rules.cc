@@ -298,6 +298,7 @@ Result<std::string> why_not_copying(const Link& link, const LinkCommand& command
             fmt::format("Partition {}-{} has stopped. {} `quokka explain` shows the ways to go on.",
                         topic, index, found->problem));
       if (found == nullptr || found->phase != PartitionPhase::copying ||
+          (found->lacks_start && command.accepts_differences) ||
           mirror.state != MirrorState::mirroring)
         obstacle = "Topic " + topic + " is being compared with the source.";
       else if (must_catch_up && found->lag_records > 0 &&

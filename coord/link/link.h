@@ -70,6 +70,10 @@ struct Mirror {
   // For each partition, the source's leader epoch of the last copied batch, or -1. A new leader
   // needs it if compaction has removed that batch.
   std::vector<int32_t> source_epochs{};
+  // The fork offsets and leader epochs with which a reversal has ended. A log with older epochs
+  // behind its fork was restored from a backup, and has its own records again.
+  std::vector<int64_t> past_forks{};
+  std::vector<int32_t> past_epochs{};
   std::vector<std::string> origins{};  // the clusters that the records pass before the source
   bool is_adopted = false;   // The topic was an ordinary one, so all its records are compared.
   bool is_reversed = false;  // After the promotion, the source has become a mirror of this topic.

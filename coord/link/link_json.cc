@@ -49,7 +49,7 @@ FIELDS(Mirror, FIELD(id), FIELD(reversed_id), FIELD(topic_id), FIELD(source_topi
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(is_paused),
        FIELD(since_ms), FIELD(attempt), FIELD(stopped_partitions), FIELD(stop_reason),
        FIELD(fork_offsets), FIELD(promotion), FIELD(source_epochs), FIELD(origins),
-       FIELD(is_adopted), FIELD(is_reversed))
+       FIELD(is_adopted), FIELD(past_forks), FIELD(past_epochs), FIELD(is_reversed))
 FIELDS(LinkOptions, FIELD(source_servers), FIELD(topics), FIELD(excluded_topics), FIELD(groups),
        FIELD(prefix), FIELD(source_prefix), FIELD(copies_offsets), FIELD(copies_acls),
        FIELD(follows_deletions), FIELD(throttle), FIELD(connections), FIELD(sync_interval_ms))
@@ -75,12 +75,12 @@ FIELDS(ActiveGroup, RAW_FIELD(group), FIELD(topics))
 FIELDS(TailSurvey, FIELD(tails), FIELD(groups), FIELD(lacks_groups))
 FIELDS(LinkOrders, FIELD(link), FIELD(revision), FIELD(wants_progress), FIELD(seals),
        FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts), FIELD(forks),
-       FIELD(forgets_lost_mirrors))
+       FIELD(forgets_lost_mirrors), FIELD(ends_realignment))
 FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
        FIELD(high_watermark), FIELD(source_end), FIELD(lag_records), FIELD(lag_ms),
        FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted), FIELD(has_caught_up),
        FIELD(proof_age_ms), FIELD(source_epoch), FIELD(has_checked_followers),
-       FIELD(is_under_min_isr), FIELD(has_transactions))
+       FIELD(is_under_min_isr), FIELD(has_transactions), FIELD(lacks_start))
 FIELDS(MirrorProgress, FIELD(mirror), FIELD(attempt), FIELD(partitions))
 FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kept_groups),
        FIELD(failed_groups), FIELD(connection_error), FIELD(cuts), FIELD(survey),

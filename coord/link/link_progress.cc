@@ -47,7 +47,7 @@ void store_source_epochs(Mirror& mirror, const LinkProgress& progress) {
 // Returns true if no in-sync replica still has records of its own.
 bool has_passed_fork(const Mirror& mirror, const PartitionProgress& partition) {
   const auto index = static_cast<size_t>(partition.partition);
-  return partition.phase == PartitionPhase::copying &&
+  return partition.phase == PartitionPhase::copying && !partition.lacks_start &&
          (index >= mirror.fork_offsets.size() || partition.has_checked_followers ||
           partition.high_watermark > mirror.fork_offsets[index]);
 }
@@ -182,6 +182,9 @@ void advance_mirrors(Link& link, const LinkProgress& progress) {
     const auto has_passed = [&of = mirror](const auto& each) { return has_passed_fork(of, each); };
     if (mirror.state == MirrorState::reversing && all_partitions(mirror, progress, has_passed)) {
       mirror.state = MirrorState::mirroring;
+      if (!mirror.is_adopted) mirror.past_forks = mirror.fork_offsets;
+      for (int32_t index = 0; index < mirror.partition_count; ++index)
+        mirror.past_epochs.push_back(progress.find(mirror, index)->leader_epoch);
       mirror.fork_offsets.clear();
     }
     const auto is_sealed = [](const auto& each) { return each.phase == PartitionPhase::sealed; };
@@ -216,6 +219,8 @@ void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is
     if (offsets_at_ms.contains(topic)) mirror.promotion.offsets_at_ms = offsets_at_ms.at(topic);
     mirror.source_epochs.clear();
     mirror.origins.clear();
+    mirror.past_forks.clear();
+    mirror.past_epochs.clear();
     mirror.state = MirrorState::promoting;
     mirror.is_paused = false;
     mirror.stopped_partitions.clear();

@@ -41,6 +41,10 @@ void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset so
   source_end_ = source_end;
   low_ = std::max(log.start, source_start);
   if (fork_ && log.end <= std::max(*fork_, Offset(0))) fork_.reset();
+  if (log.lacks_start && allows_differences_) {
+    differs_from_ = fork_.value_or(source_end < log.end ? source_end : Offset());
+    return go(Step::truncate, Offset(0));
+  }
   if (is_adopted_ && fork_ == Offset(0) && log.first > source_start) {
     if (allows_differences_) return go(Step::truncate, Offset(0));
     return halt(Step::stopped, fmt::format("The adopted topic lacks the source's offsets {} to {}.",
@@ -75,7 +79,7 @@ void MirrorCursor::on_own_records(Offset from) {
                     from.value));
   on_difference(from, Step::detached,
                 "The partition has records that its source lacks. Run `quokka link reverse` or "
-                "`revert` again to set them aside.");
+                "`revert` again, or `resume --accept-differences`, to set them aside.");
 }
 
 void MirrorCursor::on_other_records(Offset from) {

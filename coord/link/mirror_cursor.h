@@ -35,7 +35,8 @@ class MirrorCursor {
     Offset compacted_end{0};
     // Only DeleteRecords removes the source's records, and the mirror would follow it.
     bool is_purged = false;
-    Offset first{0};  // the log start offset, which may be in remote storage
+    Offset first{0};           // the log start offset, which may be in remote storage
+    bool lacks_start = false;  // The source has older records, which have not expired.
   };
   struct History {
     // From this offset on, a log that was writable may have records of its own. It is -1 if the

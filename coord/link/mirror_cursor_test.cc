@@ -152,6 +152,17 @@ TEST(MirrorCursor, AnAdoptionComparesEveryRecord) {
   EXPECT_EQ(outcome(other, source, true, Offset(0), true), at(Step::truncate, 70));
 }
 
+TEST(MirrorCursor, ALogThatLacksTheSourcesOldestRecordsIsCopiedAgainOnlyOnRequest) {
+  for (const bool is_allowed : {false, true}) {
+    MirrorCursor cursor(kNoHistory);
+    cursor.allow_differences(is_allowed);
+    cursor.on_bounds({.start = Offset(5), .end = Offset(5), .lacks_start = true}, Offset(0),
+                     Offset(9));
+    EXPECT_EQ(at(cursor.step(), cursor.offset().value),
+              is_allowed ? at(Step::truncate, 0) : at(Step::copy, 5));
+  }
+}
+
 TEST(MirrorCursor, SkipsWhatWasPurgedOnPurpose) {
   ModelLog local = ModelLog().add(3, 1);
   local.is_purged = true;

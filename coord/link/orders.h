@@ -81,6 +81,7 @@ struct LinkOrders {
   std::vector<MirrorCut> cuts{};      // to which the broker lowers the offsets of its groups
   ForkOffsets forks{};                // of a planned reversal, for OrderResults::survey
   bool forgets_lost_mirrors = false;  // see LogDirectories::lost_mirrors()
+  bool ends_realignment = false;      // The mirrors in `realigned` lose their permission.
 };
 
 enum class PartitionPhase {
@@ -111,6 +112,7 @@ struct PartitionProgress {
   int64_t proof_age_ms = -1;
   int32_t source_epoch = -1;  // of the last copied batch
   bool has_checked_followers = false, is_under_min_isr = false, has_transactions = false;
+  bool lacks_start = false;  // The source has older records, which have not expired.
 
   // A lag of 0 means nothing while the source is silent, or the logs may differ.
   void hide_unproven_lag() {

@@ -19,6 +19,10 @@ Protection protection_of_partition(const PartitionProgress* found) {
   const PartitionPhase phase = found->phase;
   if (phase == PartitionPhase::stopped || phase == PartitionPhase::detached)
     return {Risk::stopped, -1, found->problem};
+  if (found->lacks_start)
+    return {Risk::incomplete, -1,
+            "It lacks the source's oldest records. `quokka link resume --accept-differences` "
+            "copies it again."};
   if (phase == PartitionPhase::stalled) return {Risk::stalled, age, found->problem};
   if (phase != PartitionPhase::copying && (age < 0 || age > kComparisonGraceMs))
     return {Risk::unknown, age, "It is being compared with the source."};
