@@ -10,7 +10,7 @@
 #include "integration-tests/clients/group_member.h"
 #include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/faults/raw_transactions.h"
-#include "integration-tests/links/site_records.h"
+#include "integration-tests/links/site_pair.h"
 #include "integration-tests/queues/share_client.h"
 
 namespace quokka::link_tests::mirroring {
@@ -21,36 +21,12 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 
-// Each test has its own link, and its topics begin with the link's name.
-class MirroringTest : public testing::Test {
+class MirroringTest : public SitePair {
  public:
   static void SetUpTestSuite() {
     east = std::make_unique<Site>(2);
-    west = std::make_unique<Site>(
-        2, BrokerKeys{{"share.coordinator.state.topic.num.partitions", "1"},
-                      {"share.coordinator.state.topic.replication.factor", "2"},
-                      {"group.share.assignment.interval.ms", "0"}});
+    west = std::make_unique<Site>(2);
   }
-  static void TearDownTestSuite() {
-    west.reset();
-    east.reset();
-  }
-
- protected:
-  void SetUp() override { ASSERT_TRUE(east && west) << "The clusters did not start."; }
-  void TearDown() override {
-    if (west) west->delete_links();
-  }
-
-  // Returns when the mirror has the topic's records.
-  static void mirror_new_topic(const std::string& name, int records, const std::string& more = "") {
-    east->create_topic(name);
-    write_numbered(*east, name, "v", records);
-    west->link_from(*east, name, more);
-    ASSERT_TRUE(reaches(*west, name, {0, records}));
-  }
-
-  static inline std::unique_ptr<Site> east, west;  // the source and the destination
 };
 
 TEST_F(MirroringTest, CreateShowsItsPlanAndStatusShowsTheMirrors) {
@@ -60,12 +36,13 @@ TEST_F(MirroringTest, CreateShowsItsPlanAndStatusShowsTheMirrors) {
   EXPECT_THAT(plan, HasSubstr("mirror plan of topic plan (partitions: 2, replication factor: 2)"));
   EXPECT_THAT(plan, HasSubstr("Nothing has been changed"));
   EXPECT_EQ(west->run("link status"), "This cluster has no links.\n");
+  west->run_rejected("link status --check");
   EXPECT_FALSE(west->znodes().stat("/brokers/topics/plan"));
 
   west->link_from(*east, "plan");
   ASSERT_TRUE(reaches(*west, "plan", {0, 3}));
-  west->await("plan", "no lag", [](const auto& link) { return link.lag_records == 0; });
-  EXPECT_THAT(west->run("link status"), testing::ContainsRegex("plan +mirroring +2 +0 "));
+  EXPECT_THAT(west->run("link status --check"),
+              testing::ContainsRegex("plan +mirroring +2 +0 +[0-9.]+ +yes "));
   const links::LinksReport json = report_in(west->run("link status --json --partitions"));
   EXPECT_EQ(mirror_in(json.links.at(0), "plan").partitions.at(0).high_watermark, 3);
 }
@@ -269,6 +246,34 @@ TEST_F(MirroringTest, L14RecordsThatTheSourceDeletedFirstAreReported) {
   EXPECT_THAT(consume(*west, "gap"), ElementsAre("8:missed5", "9:missed6"));
 }
 
+TEST_F(MirroringTest, AMirrorSkipsTheRecordsThatKafkaStreamsHasPurged) {
+  const std::string topic = "shop-by-customer-repartition";
+  east->create_topic(topic, 1, {{"retention.ms", "-1"}});
+  write(*east, topic);
+  west->link_from(*east, "shop");
+  west->run("link pause --name shop --execute --wait");
+  write_numbered(*east, topic, "v", 5);
+  commit(*east, "shop", topic, {4});
+  east->admin().delete_records(topic, 0, 4);
+  west->run("link resume --name shop --execute --wait --timeout 60");
+  ASSERT_TRUE(reaches(*west, topic, {4, 6}));
+  EXPECT_THAT(consume(*west, topic), ElementsAre("4:v3", "5:v4"));
+  EXPECT_TRUE(gets_offset(*west, "shop", topic, {4}));
+  west->await_protection("shop");
+}
+
+TEST_F(MirroringTest, TopicsOfConnectAreMirroredDespiteTheirUnderscores) {
+  const Texts topics{"__amazon_msk_connect_offsets_orders", "__debezium-heartbeat.orders"};
+  for (const std::string& topic : topics) {
+    east->create_topic(topic);
+    write(*east, topic);
+  }
+  commit(*east, "connect", topics[0], {1});
+  west->link_from(*east, "connect", "--topic '_.*'");
+  ASSERT_EQ(west->status("connect").mirrors.size(), 2U) << "__consumer_offsets gets no mirror.";
+  for (const std::string& topic : topics) EXPECT_TRUE(becomes_identical(*east, *west, topic));
+}
+
 TEST_F(MirroringTest, L16ARecordAboveEveryLimitIsCopied) {
   east->create_topic("large", 1, {{"max.message.bytes", "4000000"}});
   write(*east, "large", {.value = std::string(3'000'000, 'x')});
@@ -288,6 +293,7 @@ TEST_F(MirroringTest, APausedMirrorCopiesNothingAndStaysReadOnly) {
   ASSERT_TRUE(becomes_identical(*east, *west, "pause-not"));
   EXPECT_EQ(bounds_of(*west, "pause"), Bounds(0, 2));
   EXPECT_FALSE(try_write(*west, "pause", {}));
+  EXPECT_THAT(west->run_rejected("link status --check"), HasSubstr("Protected: no"));
   EXPECT_THAT(west->run_rejected("link promote --name pause --execute"), HasSubstr("is paused"));
   west->run("link resume --name pause --execute --wait");
   EXPECT_TRUE(becomes_identical(*east, *west, "pause"));
@@ -299,7 +305,7 @@ TEST_F(MirroringTest, TheThrottleLimitsTheRateUntilItIsRemoved) {
   write_numbered(*east, "slow", std::string(kBatchBytes, 'x'), kBatches);
   const auto began = std::chrono::steady_clock::now();
   west->run_rejected(create_command("slow", east->bootstrap()) +
-                     fmt::format(" --throttle {} --execute --wait --timeout 1", kThrottle));
+                     fmt::format(" --throttle {} --execute --wait --timeout 3", kThrottle));
   int64_t copied = 0;
   ASSERT_TRUE(
       eventually_slowly(kWaitMs, [&] { return (copied = bounds_of(*west, "slow").second) >= 3; }));
@@ -316,9 +322,8 @@ TEST_F(MirroringTest, DeleteKeepsTheRecordsAndMakesTheTopicWritable) {
   EXPECT_THAT(west->run("link delete --name keep --execute"), HasSubstr("Link keep is deleted"));
   EXPECT_EQ(west->run("link status"), "This cluster has no links.\n");
   write(*east, "keep", {.value = "east"});
-  // The producer reset has offset 2.
-  EXPECT_EQ(write(*west, "keep", {.value = "west"}), 3);
-  EXPECT_THAT(consume(*west, "keep"), ElementsAre("0:v0", "1:v1", "3:west"));
+  EXPECT_EQ(write(*west, "keep", {.value = "west"}), 2);
+  EXPECT_THAT(consume(*west, "keep"), ElementsAre("0:v0", "1:v1", "2:west"));
   EXPECT_THAT(consume(*east, "keep"), ElementsAre("0:v0", "1:v1", "2:east"));
 }
 
@@ -336,24 +341,49 @@ TEST_F(MirroringTest, PrefixesGatherTopicsOfOneName) {
   EXPECT_EQ(committed(*west, "gather", "east.gather").offset, -1);
 }
 
-TEST_F(MirroringTest, TwoClustersThatLinkEachOtherDoNotLoop) {
-  Site north, south;
-  for (Site* site : {&north, &south}) {
-    site->create_topic("orders");
-    write(*site, "orders", {.value = site->bootstrap()});
-  }
-  south.link_from(north, "north", "--topic '.*' --prefix north.");
-  north.link_from(south, "south", "--topic '.*' --prefix south.");
-  north.create_topic("later");
-  south.await_state("north", "north.later", "mirroring");
-  north.await_syncs("south");
-  south.await_syncs("north");
-  EXPECT_THAT(north.znodes().children("/brokers/topics"),
-              ElementsAre("later", "orders", "south.orders"));
-  EXPECT_THAT(south.znodes().children("/brokers/topics"),
-              ElementsAre("north.later", "north.orders", "orders"));
-  EXPECT_TRUE(becomes_identical(north, south, "orders", 0, "north."));
-  EXPECT_TRUE(becomes_identical(south, north, "orders", 0, "south."));
+TEST(LinkChainTest, RecordsNeverReturnToAClusterThatTheyHavePassed) {
+  std::map<std::string, Site> sites;
+  for (const char* name : {"ap", "eu", "us"}) sites.try_emplace(name);
+  const auto for_each_link = [&](const auto& visit) {
+    for (auto& [name, source] : sites)
+      for (auto& [ignored, site] : sites)
+        if (&site != &source) visit(site, name);
+  };
+  for_each_link([&](Site& site, const std::string& name) {
+    site.run(create_command(name, sites[name].bootstrap()) + " --execute --topic '.*' --prefix " +
+             name + ".");
+  });
+  sites["eu"].create_topic("orders");
+  write(sites["eu"], "orders");
+  ASSERT_TRUE(becomes_identical(sites["eu"], sites["ap"], "orders", 0, "us.eu."));
+  ASSERT_TRUE(becomes_identical(sites["eu"], sites["us"], "orders", 0, "ap.eu."));
+  for_each_link([](Site& site, const std::string& name) { site.await_syncs(name); });
+  Texts copies;
+  for (auto& [name, site] : sites)
+    for (const std::string& topic : site.znodes().children("/brokers/topics"))
+      if (topic.ends_with("orders")) copies.push_back(name + ":" + topic);
+  EXPECT_THAT(copies, ElementsAre("ap:eu.orders", "ap:us.eu.orders", "eu:orders", "us:ap.eu.orders",
+                                  "us:eu.orders"));
+}
+
+TEST_F(MirroringTest, TheEndOfAChainIsNotProtectedWhileItsMiddleIsPaused) {
+  Site last;
+  mirror_new_topic("chain", 2);
+  last.link_from(*west, "chain");
+  last.run("link status --check");
+  west->run("link pause --name chain --execute --wait");
+  write(*east, "chain");
+  const links::LinkReport report =
+      last.await("chain", "an incomplete mirror", [](const auto& link) {
+        return mirror_in(link, "chain").protection.risk == links::Risk::incomplete;
+      });
+  EXPECT_EQ(report.lag_records, -1);
+  EXPECT_THAT(last.run_rejected("link status --check"), HasSubstr("not protected there"));
+  EXPECT_THAT(last.run_rejected("link promote --name chain --execute --timeout 3"),
+              HasSubstr("a mirror in the source too"));
+  west->run("link resume --name chain --execute");
+  last.await_protection("chain");
+  EXPECT_TRUE(becomes_identical(*east, last, "chain"));
 }
 
 TEST_F(MirroringTest, AShareGroupReadsAMirror) {
@@ -436,6 +466,33 @@ TEST_F(MirroringTest, ATieredMirrorServesOldRecordsAndFollowsTheLogStart) {
   ASSERT_TRUE(reaches(tiered, "tiered", {4, 6}));
   EXPECT_THAT(consume(tiered, "tiered"), ElementsAre("4:v1", "5:v2"));
   EXPECT_TRUE(eventually_slowly(kWaitMs, [&] { return !has_file_with(store, "expired"); }));
+}
+
+TEST_F(MirroringTest, ATieredSourceIsReversedWithoutDownloadingItsLog) {
+  const std::string store = east->servers().directory() + "/reversed-store";
+  Site tiered(1, tiering_keys(store));
+  tiered.create_topic("events", 1,
+                      {{"remote.storage.enable", "true"}, {"local.retention.ms", "100"}});
+  const auto upload = [&](const std::string& stem) {
+    write_numbered(tiered, "events", stem, 3);
+    return eventually_slowly(kWaitMs, [&] { return batches_of(tiered, 1, "events").empty(); });
+  };
+  ASSERT_TRUE(upload("shared"));
+  ASSERT_TRUE(upload("last"));
+  west->link_from(tiered, "events");
+  west->run("link failover --name events --execute");
+  ASSERT_TRUE(upload("only-tiered"));
+  write_numbered(*west, "events", "only-west", 4);
+  // From now on, every segment that is downloaded or copied again stays on the disk.
+  tiered.run("kafka-configs --alter --topic events --delete-config local.retention.ms");
+
+  tiered.run("link reverse --name events --execute --timeout 60 --source-bootstrap-server " +
+             west->bootstrap());
+  ASSERT_TRUE(reaches(tiered, "events", {0, 10}));
+  EXPECT_EQ(consume(tiered, "events"), consume(*west, "events"));
+  EXPECT_THAT(batches_of(tiered, 1, "events"), testing::Each(Not(HasSubstr("shared"))));
+  EXPECT_THAT(tiered.logs(), HasSubstr("Removed offsets 6 to 8 from the remote log"));
+  EXPECT_TRUE(has_file_with(store, "only-tiered"));
 }
 
 }  // namespace

@@ -1,8 +1,11 @@
 // A mirror may be the only copy, so it keeps its records whatever happens to the source.
 #include <gmock/gmock.h>
 
+#include <chrono>
 #include <filesystem>
+#include <fstream>
 
+#include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/links/site_records.h"
 
 namespace quokka::link_tests::outage {
@@ -158,7 +161,91 @@ TEST(LinkOutageTest, AnotherClusterAtTheAddressOfTheSourceStopsTheMirror) {
               HasSubstr("belongs to cluster"));
   west.run("link failover --name orders --execute");
   write(west, "orders", {.value = "west"});
-  EXPECT_THAT(consume(west, "orders"), ElementsAre("0:old0", "1:old1", "3:west"));
+  EXPECT_THAT(consume(west, "orders"), ElementsAre("0:old0", "1:old1", "2:west"));
+}
+
+TEST(LinkOutageTest, CompactionDoesNotHideThatTheSourceWasTruncated) {
+  Site east(1, {{"log.cleaner.backoff.ms", "100"}}), west;
+  east.create_topic("orders", 1,
+                    {{"cleanup.policy", "compact"},
+                     {"segment.bytes", "1024"},
+                     {"min.cleanable.dirty.ratio", "0.01"}});
+  write(east, "orders", {"kept", "kept"});
+  const std::string directory = east.servers().data_directory(1), backup = directory + "-backup";
+  ASSERT_EQ(east.servers().stop_broker(1), 0);
+  std::filesystem::copy(directory, backup, std::filesystem::copy_options::recursive);
+  east.start_broker(1);
+  for (const char* key : {"lost-a", "lost-b"}) write(east, "orders", {key, key});
+  west.link_from(east, "orders");
+  for (Site* site : {&west, &east}) ASSERT_EQ(site->servers().stop_broker(1), 0);
+
+  std::filesystem::remove_all(directory);
+  std::filesystem::rename(backup, directory);
+  east.start_broker(1);
+  write(east, "orders", {"new", "new"});
+  ASSERT_EQ(write(east, "orders", {"overwritten"}), 2) << "This is the mirror's last offset.";
+  write_numbered(east, "orders", std::string(600, 'x'), 2);
+  ASSERT_TRUE(
+      eventually_slowly(kWaitMs, [&] { return consume(east, "orders").at(2) != "2:overwritten"; }));
+  west.start_broker(1);
+  await_stop(west, "other records than the mirror");
+  EXPECT_THAT(west.run_rejected("link promote --name orders --execute"),
+              HasSubstr("does not equal the source"));
+  west.run(kAccept);
+  ASSERT_TRUE(reaches(west, "orders", {0, 5}));
+  EXPECT_EQ(consume(west, "orders"), consume(east, "orders"));
+}
+
+TEST(LinkOutageTest, TransactionsGoOnAfterAFailoverFromAFrozenSourceWithOneBrokerDown) {
+  Site east, west(3, {{"min.insync.replicas", "2"}});
+  const auto transact = [](const Site& site, const std::string& value) {
+    TransactionalClient producer(site.bootstrap(), "billing");
+    producer.begin();
+    producer.send("orders", 0, value);
+    producer.commit();
+  };
+  east.create_topic("orders");
+  transact(east, "east");
+  ASSERT_TRUE(reaches(east, "orders", {0, 2}));
+  west.link_from(east, "orders");
+  ASSERT_EQ(west.servers().stop_broker(3), 0);
+  west.await_protection("orders");
+
+  east.servers().broker(1).pause();
+  const auto began = std::chrono::steady_clock::now();
+  EXPECT_THAT(west.run_rejected("link promote --name orders --execute --timeout 1"),
+              HasSubstr("not complete after"));
+  west.run("link failover --name orders --execute");
+  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(12))
+      << "A command has waited for the source.";
+  transact(west, "west");
+  EXPECT_THAT(await_committed_values(west.bootstrap(), "orders", 1, 2),
+              ElementsAre("east", "west"));
+}
+
+TEST(LinkOutageTest, CreateContinuesTheMirrorsThatZookeeperHasLost) {
+  Site east, west;
+  east.create_topic("orders");
+  write_numbered(east, "orders", "v", 3);
+  west.link_from(east, "orders");
+  ASSERT_EQ(west.servers().stop_broker(1), 0);
+  const std::string file = west.servers().properties_file(1);
+  std::ofstream(file, std::ios::app) << "zookeeper.connect=" << new_zookeeper_connect() << "\n";
+  EXPECT_THAT(shell_or_throw("'" + built_programs_directory() +
+                             "/quokka-tools' recover-metadata --execute --config " + file),
+              HasSubstr("mirrors of link orders: orders."));
+  west.servers().start_in_place(1, false);
+  west.servers().wait_until_ready(1);
+  ASSERT_EQ(bounds_of(west, "orders"), Bounds(0, 3));
+  EXPECT_TRUE(eventually_slowly(kWaitMs, [&] {
+    return testing::Value(west.tool("explain").output, HasSubstr("quokka link create"));
+  }));
+
+  write(east, "orders");
+  west.link_from(east, "orders");
+  EXPECT_TRUE(becomes_identical(east, west, "orders"));
+  EXPECT_THAT(stray_batches(west, 1, "orders"), testing::IsEmpty());
+  EXPECT_FALSE(try_write(west, "orders", {}));
 }
 
 }  // namespace

@@ -38,9 +38,11 @@ TEST(LinkPromotionTest, L9AGroupMovesWithoutSkippingOrRepeatingARecord) {
 
   EXPECT_THAT(west.run("link promote --name orders --execute --wait --timeout 60"),
               ContainsRegex("orders +0 +7"));
-  EXPECT_EQ(write(west, "orders", {.value = "west"}), 8);
+  // Some clients would deliver a control record as a message, or wait for its offset.
+  EXPECT_EQ(batches_of(west, 1, "orders"), batches_of(east, 1, "orders"));
+  EXPECT_EQ(write(west, "orders", {.value = "west"}), 7);
   const GroupMember member(west.bootstrap(), "billing", "orders");
-  ASSERT_TRUE(gets_offset(west, "billing", "orders", {9}));
+  ASSERT_TRUE(gets_offset(west, "billing", "orders", {8}));
   EXPECT_THAT(member.values()[0], ElementsAre("v4", "w0", "w1", "west"));
 }
 
@@ -98,7 +100,9 @@ TEST(LinkPromotionTest, NoPromotionIsSilentAboutATopicThatWasNotCreated) {
   ASSERT_EQ(west.servers().stop_broker(2), 0);
   west.run("link resume --name orders --execute");
   west.await("orders", "a mirror", [](const auto& link) { return !link.mirrors.empty(); });
-  EXPECT_THAT(west.run("link failover --name orders --execute"),
+  EXPECT_THAT(west.run_rejected("link failover --name orders --execute"),
+              HasSubstr("nothing to fail over to"));
+  EXPECT_THAT(west.run("link delete --name orders --execute"),
               HasSubstr("all their records are missing: orders."));
 }
 
@@ -133,15 +137,17 @@ TEST(LinkPromotionTest, FailoverWithoutASourceReportsEndsLagAndAbortedTransactio
   west.run(create_command("orders", east.bootstrap()) + " --throttle 1024 --execute");
   ASSERT_TRUE(reaches(west, "orders", {0, 1}));
   west.await("orders", "a lag of 9", [](const auto& link) { return link.lag_records == 9; });
+  west.await_syncs("orders");
   east.servers().kill_broker(1);
 
   const std::string output = west.run("link failover --name orders --execute --wait --timeout 60");
   EXPECT_THAT(output, ContainsRegex("END-OFFSET\n *orders +0 +1 *\n"));
   EXPECT_THAT(output, HasSubstr("The last known lag of orders was 9 records"));
+  EXPECT_THAT(output, HasSubstr("The group offsets were copied at"));
   EXPECT_THAT(output, ContainsRegex("FIRST-OFFSET\n *orders +0 +[0-9]+ +0 *\n"));
-  // The abort marker and the producer reset precede this record.
+  // The abort marker precedes this record.
   write(west, "orders", {.value = "west"});
-  EXPECT_THAT(consume(west, "orders", "read_committed"), ElementsAre("3:west"));
+  EXPECT_THAT(consume(west, "orders", "read_committed"), ElementsAre("2:west"));
   const links::MirrorReport mirror =
       mirror_in(report_in(west.run("link status --json")).links.at(0), "orders");
   EXPECT_THAT(mirror.end_offsets, ElementsAre(1));
@@ -150,19 +156,36 @@ TEST(LinkPromotionTest, FailoverWithoutASourceReportsEndsLagAndAbortedTransactio
 
 TEST(LinkPromotionTest, L1AReusedProducerIdIsNoDuplicateOnAnyReplica) {
   Site east, west(2);
-  east.create_topic("orders", 2);
-  for (const int32_t partition : {0, 1})
+  east.create_topic("orders", 3);
+  for (const int32_t partition : {0, 1, 2})
     write(east, "orders", first_batch_of_producer("east", partition));
   west.link_from(east, "orders");
-  for (const int32_t partition : {0, 1})
-    ASSERT_TRUE(becomes_identical(east, west, "orders", partition));
   west.run("link failover --name orders --execute");
-
-  EXPECT_EQ(write(west, "orders", first_batch_of_producer("west")), 2);
-  EXPECT_EQ(write(west, "orders", first_batch_of_producer("west")), 2) << "This is a duplicate.";
-  EXPECT_THAT(consume(west, "orders"), ElementsAre("0:east", "2:west"));
-  ASSERT_EQ(west.servers().stop_broker(west.leader_of("orders", 1)), 0);
-  EXPECT_EQ(write(west, "orders", first_batch_of_producer("west", 1)), 2);
+  // Each round writes to one more partition. The batches of the earlier rounds are duplicates.
+  const auto write_up_to = [&](int32_t last) {
+    for (int32_t partition = 0; partition <= last; ++partition) {
+      Result<int64_t> offset = 0;
+      ASSERT_TRUE(eventually_slowly(kWaitMs, [&] {
+        return (offset = try_write(west, "orders", first_batch_of_producer("west", partition)))
+            .ok();
+      })) << offset.error().message;
+      EXPECT_EQ(*offset, 1) << "Partition " << partition << " in round " << last;
+    }
+  };
+  write_up_to(0);
+  write_up_to(0);
+  const int leader = west.leader_of("orders", 1);
+  ASSERT_EQ(west.servers().stop_broker(leader), 0);
+  write_up_to(1);
+  // The link is not needed to tell the two producers apart.
+  west.delete_links();
+  west.restart_broker(3 - leader);
+  write_up_to(2);
+  west.start_broker(leader);
+  west.await_in_sync("orders");
+  ASSERT_EQ(west.servers().stop_broker(3 - leader), 0);
+  write_up_to(2);
+  EXPECT_THAT(consume(west, "orders"), ElementsAre("0:east", "1:west"));
 }
 
 TEST(LinkPromotionTest, AMirrorIsCompactedAndItsProducerResetSurvivesThat) {
@@ -188,9 +211,7 @@ TEST(LinkPromotionTest, AMirrorIsCompactedAndItsProducerResetSurvivesThat) {
   ASSERT_TRUE(overwrite_until_compacted(east, "mirrored"));
   EXPECT_EQ(batches_of(east, 1, "table").size(), 7U);
   west.run("link failover --name table --execute");
-  // The cleaner needs two passes to remove a control batch.
-  for (const char* stem : {"first", "second", "third"})
-    ASSERT_TRUE(overwrite_until_compacted(west, stem));
+  for (const char* stem : {"first", "second"}) ASSERT_TRUE(overwrite_until_compacted(west, stem));
 
   // After a crash without snapshots, the broker derives the producers from the compacted log.
   west.servers().kill_broker(1);
@@ -225,7 +246,7 @@ TEST(LinkPromotionTest, L5AFailoverOfManyTopicsNeedsFewWritesToZookeeper) {
     std::vector<int64_t> ends(kPartitions);
     ends[static_cast<size_t>(partition)] = 1;
     EXPECT_EQ(mirror_in(report.links.at(0), topic(i)).end_offsets, ends) << topic(i);
-    EXPECT_EQ(write(west, topic(i), {.partition = partition}), 2);
+    EXPECT_EQ(write(west, topic(i), {.partition = partition}), 1);
   }
 }
 
@@ -236,14 +257,14 @@ TEST(LinkPromotionTest, L7FailoverSucceedsOnlyOnceTheTopicsTakeWrites) {
   west.link_from(east, "orders");
   ASSERT_TRUE(becomes_identical(east, west, "orders"));
   ASSERT_EQ(west.servers().stop_broker(2), 0);
-  EXPECT_THAT(west.run_rejected("link failover --name orders --execute --timeout 1"),
+  EXPECT_THAT(west.run_rejected("link failover --name orders --execute --timeout 4"),
               HasSubstr("min.insync.replicas"));
   EXPECT_FALSE(try_write(west, "orders", {}));
 
   west.servers().start_broker(2);
   west.run("link failover --name orders --execute");
-  EXPECT_EQ(write(west, "orders"), 2);
-  EXPECT_EQ(write(west, "orders", {.partition = 1}), 1);
+  EXPECT_EQ(write(west, "orders"), 1);
+  EXPECT_EQ(write(west, "orders", {.partition = 1}), 0);
 }
 
 TEST(LinkPromotionTest, PromoteIgnoresATopicThatWasPromotedAndReversedBefore) {
@@ -298,11 +319,12 @@ TEST(LinkPromotionTest, ReverseSavesTheExtraRecordsAndCopiesOnlyTheDifference) {
   EXPECT_FALSE(try_write(east, "orders", {}));
 
   east.run("link promote --name orders --execute");
-  EXPECT_EQ(write(east, "orders"), 17);
+  EXPECT_EQ(write(east, "orders"), 15);
   // West's link still says that west was promoted.
   EXPECT_THAT(west.run_rejected("link promote --name orders --execute"),
               HasSubstr("must name the other cluster"));
-  EXPECT_THAT(west.run("link failover --name orders --execute"), HasSubstr("already promoted"));
+  EXPECT_THAT(west.run_rejected("link failover --name orders --execute"),
+              HasSubstr("must name the other cluster"));
 }
 
 }  // namespace

@@ -16,13 +16,18 @@ namespace {
 
 ClusterOptions site_options(int brokers, BrokerKeys keys,
                             std::function<BrokerKeys(int, int)> keys_of) {
-  keys.merge(BrokerKeys{{"auto.create.topics.enable", "false"},
-                        {"auto.leader.rebalance.enable", "false"},
-                        {"default.replication.factor", std::to_string(brokers)},
-                        {"offsets.topic.num.partitions", "1"},
-                        {"transaction.state.log.num.partitions", "1"},
-                        {"replica.fetch.backoff.ms", "100"},
-                        {"replica.fetch.wait.max.ms", "100"}});
+  keys.merge(
+      BrokerKeys{{"auto.create.topics.enable", "false"},
+                 {"auto.leader.rebalance.enable", "false"},
+                 {"default.replication.factor", std::to_string(brokers)},
+                 {"offsets.topic.num.partitions", "1"},
+                 {"transaction.state.log.num.partitions", "1"},
+                 {"share.coordinator.state.topic.num.partitions", "1"},
+                 {"share.coordinator.state.topic.replication.factor", std::to_string(brokers)},
+                 {"share.coordinator.state.topic.min.isr", "1"},
+                 {"group.share.assignment.interval.ms", "0"},
+                 {"replica.fetch.backoff.ms", "100"},
+                 {"replica.fetch.wait.max.ms", "100"}});
   // On a busy machine, a short session could expire.
   return {.brokers = brokers,
           .keys = std::move(keys),
@@ -92,6 +97,17 @@ links::MirrorReport Site::await_state(const std::string& link, const std::string
   return mirror_in(await(link, "that " + topic + " is " + state, has_state), topic);
 }
 
+void Site::await_protection(const std::string& link) const {
+  await(link, "that the link is protected", &links::LinkReport::is_protected);
+}
+
+links::LinkGap Site::await_gap(const std::string& link, const std::string& kind) const {
+  const links::LinkReport report = await(link, kind, [&](const links::LinkReport& each) {
+    return std::ranges::count(each.gaps, kind, &links::LinkGap::kind) > 0;
+  });
+  return *std::ranges::find(report.gaps, kind, &links::LinkGap::kind);
+}
+
 // The run that ends first may have begun before the call, so this waits for two.
 void Site::await_syncs(const std::string& link) const {
   using Clock = std::chrono::steady_clock;
@@ -124,6 +140,11 @@ void Site::await_in_sync(const std::string& topic) {
 void Site::start_broker(int id, const BrokerKeys& keys) {
   servers_.start_broker(id, keys);
   servers_.wait_until_ready(id);
+}
+
+void Site::restart_broker(int id) {
+  if (servers_.stop_broker(id) != 0) throw std::runtime_error(servers_.broker(id).last_lines());
+  start_broker(id);
 }
 
 std::string Site::logs() {

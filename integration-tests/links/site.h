@@ -42,6 +42,8 @@ class Site {
                           const std::function<bool(const links::LinkReport&)>& condition) const;
   links::MirrorReport await_state(const std::string& link, const std::string& topic,
                                   const std::string& state) const;
+  void await_protection(const std::string& link) const;
+  links::LinkGap await_gap(const std::string& link, const std::string& kind) const;
   // Returns once each sync of the link has run from its beginning to its end after this call.
   void await_syncs(const std::string& link) const;
 
@@ -50,6 +52,7 @@ class Site {
   int leader_of(const std::string& topic, int32_t partition = 0);
   void await_in_sync(const std::string& topic);
   void start_broker(int id, const BrokerKeys& keys = {});
+  void restart_broker(int id);
   // The output of all brokers.
   std::string logs();
 

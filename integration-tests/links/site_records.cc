@@ -8,7 +8,6 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "protocol/client/blocking_client.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/offset_fetch.h"
@@ -22,11 +21,6 @@ constexpr int64_t kEarliest = -2, kLatest = -1;
 constexpr size_t kLeaderEpochAt = 12, kLeaderEpochBytes = 4;
 // The later versions have several groups or topic ids.
 constexpr int16_t kGroupRequestVersion = 7;
-
-BlockingClient client_of(const Site& site) {
-  return {{.servers = *parse_servers(site.bootstrap()), .retry_backoff = Duration::millis(20)},
-          [](const std::string&) {}};
-}
 
 template <class T>
 T value_or_throw(Result<T> result, const std::string& subject) {
@@ -87,6 +81,11 @@ Result<int64_t> send_batch(BlockingClient& client, const std::string& topic,
 }
 
 }  // namespace
+
+BlockingClient client_of(const Site& site) {
+  return {{.servers = *parse_servers(site.bootstrap()), .retry_backoff = Duration::millis(20)},
+          [](const std::string&) {}};
+}
 
 Result<int64_t> try_write(const Site& site, const std::string& topic, const WrittenBatch& batch) {
   BlockingClient client = client_of(site);
@@ -186,7 +185,7 @@ testing::AssertionResult becomes_identical(Site& source, Site& destination,
          << destination.tool("link status --partitions").output;
 }
 
-void commit(const Site& site, const std::string& group, const std::string& topic,
+void commit(BlockingClient& client, const std::string& group, const std::string& topic,
             const GroupOffset& offset, int32_t partition) {
   using Topic = OffsetCommitRequest::OffsetCommitRequestTopic;
   const std::vector<Topic::OffsetCommitRequestPartition> partitions{
@@ -199,15 +198,15 @@ void commit(const Site& site, const std::string& group, const std::string& topic
   const auto code_of = [](const OffsetCommitResponse& response) {
     return response.topics[0].partitions[0].error_code;
   };
-  BlockingClient client = client_of(site);
   const auto response = value_or_throw(
       client.call_coordinator<OffsetCommitResponse>(group, request, code_of, kGroupRequestVersion),
       group);
+  client.disconnect_coordinator(group);
   if (const ErrorCode code = code_of(response.message); code != ErrorCode::NONE)
     throw std::runtime_error(fmt::format("Cannot commit for group {}: {}", group, name(code)));
 }
 
-GroupOffset committed(const Site& site, const std::string& group, const std::string& topic,
+GroupOffset committed(BlockingClient& client, const std::string& group, const std::string& topic,
                       int32_t partition) {
   const std::vector<PartitionIndex> partitions{PartitionIndex(partition)};
   const std::vector<OffsetFetchRequest::OffsetFetchRequestTopic> topics{{topic, partitions}};
@@ -215,13 +214,25 @@ GroupOffset committed(const Site& site, const std::string& group, const std::str
   request.group_id = group;
   request.topics = topics;
   const auto code_of = [](const OffsetFetchResponse& response) { return response.error_code; };
-  BlockingClient client = client_of(site);
   const auto response = value_or_throw(
       client.call_coordinator<OffsetFetchResponse>(group, request, code_of, kGroupRequestVersion),
       group);
+  client.disconnect_coordinator(group);
   const auto& found = response.message.topics[0].partitions[0];
   return {found.committed_offset.value, std::string(found.metadata.value_or("")),
           found.committed_leader_epoch.value};
+}
+
+void commit(const Site& site, const std::string& group, const std::string& topic,
+            const GroupOffset& offset, int32_t partition) {
+  BlockingClient client = client_of(site);
+  commit(client, group, topic, offset, partition);
+}
+
+GroupOffset committed(const Site& site, const std::string& group, const std::string& topic,
+                      int32_t partition) {
+  BlockingClient client = client_of(site);
+  return committed(client, group, topic, partition);
 }
 
 testing::AssertionResult gets_offset(const Site& site, const std::string& group,

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "integration-tests/links/site.h"
+#include "protocol/client/blocking_client.h"
 #include "protocol/records/batch_builder.h"
 
 namespace quokka::link_tests {
@@ -64,5 +65,12 @@ GroupOffset committed(const Site& site, const std::string& group, const std::str
 testing::AssertionResult gets_offset(const Site& site, const std::string& group,
                                      const std::string& topic, const GroupOffset& offset,
                                      int32_t partition = 0);
+
+// These are quicker for many groups, because they share one client.
+BlockingClient client_of(const Site& site);
+void commit(BlockingClient& client, const std::string& group, const std::string& topic,
+            const GroupOffset& offset, int32_t partition = 0);
+GroupOffset committed(BlockingClient& client, const std::string& group, const std::string& topic,
+                      int32_t partition = 0);
 
 }  // namespace quokka::link_tests

@@ -1,12 +1,14 @@
 // Upgrades a cluster of the previous release under load, goes back, and upgrades it again. `make
-// upgrade-test` builds that release and runs this test.
+// upgrade-test` builds that release and runs these tests.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 
 #include "integration-tests/clients/cluster_znodes.h"
+#include "integration-tests/clients/group_member.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
+#include "integration-tests/links/site_records.h"
 
 namespace quokka {
 namespace {
@@ -43,6 +45,42 @@ TEST(RollingUpgrade, KeepsEveryRecordAndNeedsNoConfirmation) {
   producer.flush_all_delivered();
   EXPECT_EQ(records_of(cluster.bootstrap(), "orders").size(), sent);
   EXPECT_EQ(std::ranges::count(znodes.children("/cluster"), "quokka_generation"), 0);
+}
+
+TEST(RollingUpgrade, ALinkGoesOnWithTheOffsetsThatItHasCopied) {
+  const char* previous = std::getenv("QUOKKA_PREVIOUS_BIN");
+  if (previous == nullptr) GTEST_SKIP() << "make upgrade-test builds the previous release";
+  const std::string current = built_programs_directory();
+  setenv("QUOKKA_BIN", previous, 1);
+  link_tests::Site east, west(2);
+  east.create_topic("orders");
+  write_numbered(east, "orders", "v", 5);
+  for (const char* group : {"busy", "idle", "moved"}) commit(east, group, "orders", {2});
+  west.link_from(east, "orders");
+  {
+    // Release 0.4.0 keeps the commits of a group only if it has had a member.
+    const client_tests::GroupMember member(west.bootstrap(), "moved", "orders");
+    ASSERT_TRUE(gets_offset(west, "moved", "orders", {5}));
+  }
+
+  for (const std::string& release : {current, std::string(previous), current}) {
+    setenv("QUOKKA_BIN", release.c_str(), 1);
+    for (const int id : {1, 2}) {
+      SCOPED_TRACE("Broker " + std::to_string(id) + " runs " + release);
+      west.restart_broker(id);
+      for (const char* topic : {"orders", "__consumer_offsets"}) west.await_in_sync(topic);
+      const int64_t offset = write(east, "orders");
+      commit(east, "busy", "orders", {offset});
+      ASSERT_TRUE(becomes_identical(east, west, "orders"));
+      ASSERT_TRUE(gets_offset(west, "busy", "orders", {offset}));
+    }
+  }
+  commit(east, "idle", "orders", {1});
+  EXPECT_TRUE(gets_offset(west, "idle", "orders", {1}));
+  west.await_protection("orders");
+  west.run("link promote --name orders --execute");
+  EXPECT_EQ(committed(west, "moved", "orders").offset, 5);
+  EXPECT_EQ(write(west, "orders"), bounds_of(east, "orders").second);
 }
 
 }  // namespace

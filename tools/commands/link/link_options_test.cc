@@ -1,6 +1,6 @@
 #include "tools/commands/link/link_options.h"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include <algorithm>
 
@@ -34,8 +34,9 @@ TEST(LinkOptions, ASwitchWithoutAValueIsTrue) {
   EXPECT_EQ(changes.follows_deletions, std::nullopt);
 }
 
-TEST(LinkOptions, CommandsThatMakeTopicsWritableAlwaysWait) {
-  for (const char* verb : {"promote", "failover", "delete", "reverse"})
+TEST(LinkOptions, CommandsThatAllowOrBlockWritesAlwaysWait) {
+  for (const char* verb :
+       {"promote", "failover", "delete", "reverse", "revert", "fence", "unfence"})
     EXPECT_TRUE(parsed(verb, {"--name", "east", "--execute"})->waits) << verb;
   EXPECT_FALSE(parsed("alter", {"--name", "east", "--execute"})->waits);
   EXPECT_FALSE(parsed("failover", {"--name", "east"})->waits);
@@ -48,12 +49,23 @@ TEST(LinkOptions, NameTheMistake) {
       {"create", {"--name", "a"}, "needs --source-bootstrap-server"},
       {"delete", {"--name", "a", "--topic", "t"}, "--topic does not apply to delete"},
       {"promote", {"--name", "a", "--wait"}, "--wait needs --execute"},
+      {"promote", {"--name", "a", "--check"}, "--check does not apply to promote"},
+      {"resume", {"--name", "a", "--adopt"}, "--adopt does not apply to resume"},
+      {"status", {"--timeout", "0"}, "positive number"},
       {"alter", {"--name", "a", "--copy-acls", "yes"}, "true or false"}};
   for (const auto& [verb, arguments, words] : rows) {
     const Result<LinkInvocation> invocation = parsed(verb, arguments);
     ASSERT_FALSE(invocation.ok()) << words;
     EXPECT_NE(invocation.error().message.find(words), std::string::npos) << words;
   }
+}
+
+TEST(LinkText, AnUnknownLagIsNeitherZeroNorProtected) {
+  const links::MirrorReport mirror{.topic = "orders", .state = "mirroring", .partition_count = 1};
+  const links::LinkReport link{.name = "east", .source_cluster_id = "id", .mirrors = {mirror}};
+  const std::string text = link_status_text({.links = {link}}, false);
+  EXPECT_THAT(text, testing::HasSubstr("Lag: unknown records, unknown seconds.\nProtected: no."));
+  EXPECT_THAT(text, testing::ContainsRegex("orders +mirroring +1 +unknown +unknown +no +unknown"));
 }
 
 TEST(LinkText, ALongPlanKeepsItsLastStepsAndEscapesTheSourcesText) {
