@@ -269,8 +269,9 @@ void LinkFetcher::request_era(const MirroredPartition& partition) {
 bool LinkFetcher::is_sealing() const {
   return std::ranges::any_of(partitions_, [](const auto& each) {
     const MirroredPartition& partition = *each.second;
-    return partition.is_sealing ||
-           (partition.seal && !partition.is_sealed(facts_of(*partition.log.replica())));
+    if (!partition.seal) return partition.is_sealing;
+    const MirrorFacts facts = facts_of(*partition.log.replica());
+    return !facts.is_under_min_isr && !partition.is_sealed(facts);
   });
 }
 

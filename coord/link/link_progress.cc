@@ -73,7 +73,8 @@ std::string why_not_promoted(const std::string& topic, const Mirror& mirror,
     if (partition == nullptr)
       return fmt::format("Partition {}-{} has no leader that responds. `quokka explain` says why.",
                          topic, index);
-    if (partition->phase == PartitionPhase::sealing)
+    if (partition->phase == PartitionPhase::sealing ||
+        (partition->phase != PartitionPhase::sealed && partition->is_under_min_isr))
       return fmt::format(
           "Partition {}-{} has not committed its promotion yet. If too few of its replicas are in "
           "sync, start their brokers, which `quokka explain` names, or lower the topic's "
