@@ -68,7 +68,7 @@ void Insight::explain(Question question, ExplainScope scope, Function<void(Probl
         done(the_worst_of(std::move(found)));
       });
     if (!question.is_about_everything() || question.plan_id != 0)
-      return explain_all(question, std::move(done));
+      return spawn(scope_, explain_all(question), std::move(done));
     problems_.ask([done = std::move(done)](const Lookup<Problems>::FoundPtr& found) mutable {
       done(found->value);
     });
@@ -114,29 +114,11 @@ MinInsyncReplicasOf Insight::min_insync_replicas() const {
 
 // --- Problems of the whole cluster
 
-void Insight::explain_all(const Question& question, Function<void(Problems)> done) {
+Async<Problems> Insight::explain_all(Question question) {
   const auto found = std::make_shared<Problems>();
   const auto told = std::make_shared<std::set<BrokerId>>();
-  auto finish = [this, question, found, told, done = std::move(done)]() mutable {
-    *found = the_worst_of(std::move(*found));
-    const ClusterViewPtr view = view_.get();
-    const bool all_have_told = std::ranges::all_of(
-        view->brokers(), [&](const BrokerView& each) { return told->contains(each.id); });
-    if (found->empty() && !question.is_about_everything())
-      found->push_back(explain_no_findings(question, *view, all_have_told));
-    subsystems_.draw_conclusions(question, *found,
-                                 [found, done = std::move(done)](Problems more) mutable {
-                                   std::ranges::move(more, std::back_inserter(*found));
-                                   done(the_worst_of(std::move(*found)));
-                                 });
-  };
-  const auto gathering =
-      Gathering::begin(loop_, [this, question, found, told, finish = std::move(finish)]() mutable {
-        const auto rest = Gathering::begin(loop_, std::move(finish));
-        rest->end_within(kTimesPatience);
-        add_from_view(question, *told, found, rest);
-        rest->all_are_asked();
-      });
+  Awaited<> asked(loop_);
+  const auto gathering = Gathering::begin(loop_, asked.callback());
   subsystems_.find_problems(question,
                             gathering->expect<Problems>([this, found, told](Problems own) {
                               told->insert(self_);
@@ -144,13 +126,32 @@ void Insight::explain_all(const Question& question, Function<void(Problems)> don
                             }));
   for (const BrokerId each : brokers_to_ask()) ask_other(each, question, {found, told}, *gathering);
   gathering->all_are_asked();
+  co_await asked;
+
+  Awaited<> completed(loop_);
+  const auto rest = Gathering::begin(loop_, completed.callback());
+  rest->end_within(kTimesPatience);
+  add_from_view(question, *told, found, rest);
+  rest->all_are_asked();
+  co_await completed;
+
+  *found = the_worst_of(std::move(*found));
+  const ClusterViewPtr view = view_.get();
+  const bool all_have_told = std::ranges::all_of(
+      view->brokers(), [&](const BrokerView& each) { return told->contains(each.id); });
+  if (found->empty() && !question.is_about_everything())
+    found->push_back(explain_no_findings(question, *view, all_have_told));
+  Problems more = co_await async_call<Problems>(loop_, &Subsystem::draw_conclusions, subsystems_,
+                                                question, *found);
+  std::ranges::move(more, std::back_inserter(*found));
+  co_return the_worst_of(std::move(*found));
 }
 
 void Insight::find_all_problems(Function<void(Problems)> done) {
   const ProblemGathering all(loop_, [done = std::move(done)](Problems found) mutable {
     done(the_worst_of(std::move(found)));
   });
-  explain_all({}, all.expect());
+  spawn(scope_, explain_all({}), all.expect());
   lags_.groups([told = all.expect()](const LagReport& lags, Duration) mutable {
     told(find_late_groups(lags.groups));
   });

@@ -64,7 +64,7 @@ class Insight final : public Subsystem, public Explainer {
   void find_all_problems(Function<void(Problems)> done);
   // Collects the problems that the brokers report, and falls back on the cluster metadata for
   // brokers that report nothing.
-  void explain_all(const Question& question, Function<void(Problems)> done);
+  Async<Problems> explain_all(Question question);
   struct Answers {
     Gathered found;
     std::shared_ptr<std::set<BrokerId>> told;  // the brokers that have reported their problems
@@ -91,6 +91,7 @@ class Insight final : public Subsystem, public Explainer {
   MinInsyncLookup min_insync_;
   LastEndpoints last_endpoints_;
   Lookup<Problems> problems_;
+  Scope scope_{loop_};
 };
 
 }  // namespace quokka

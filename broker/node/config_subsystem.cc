@@ -27,63 +27,63 @@ ConfigSubsystem::ConfigSubsystem(NodeContext& context, Subsystem& all, ListenerS
       [this](const ConfigSnapshotPtr& now) { all_.reconfigure(now->config); });
 }
 
-void ConfigSubsystem::load(StepDone done) {
+Async<Status> ConfigSubsystem::load() {
   store_ =
       std::make_unique<ConfigStore>(context_.services().get<ZookeeperSession>(), context_.loop());
   context_.services().provide(*store_);
-  auto apply = [this, done = std::move(done)](Result<ConfigStore::Configs> found) mutable {
-    if (!found) return done(found.error());
-    const auto stored = [&](const std::string& broker) {
-      const auto at =
-          found->find(znodes::ConfigEntity{znodes::ConfigType::brokers, broker, {}}.path());
-      return at == found->end() ? std::optional(Properties()) : at->second;
-    };
-    stored_.cluster_default = stored(std::string(znodes::kDefaultEntity));
-    context_.topic_configs().set_defaults_changed_ms(
-        store_->changed_ms({znodes::ConfigType::brokers, std::string(znodes::kDefaultEntity), {}}));
-    const std::optional<Properties> own = stored(std::to_string(context_.self().value));
-    decode_own_configs(own);
-    if (own && StoredPasswords(context_.config()).renewed(*own)) reencode_passwords();
-    if (Status status = apply_at_start(context_.configuration().get()->sources.fixed); !status)
-      return done(std::move(status));
-    load_topic_configs(std::move(done));
+  Awaited<Result<ConfigStore::Configs>> loaded(context_.loop());
+  store_->load(znodes::ConfigType::brokers, loaded.callback());
+  Result<ConfigStore::Configs> found = co_await loaded;
+  if (!found) co_return found.error();
+  const auto stored = [&](const std::string& broker) {
+    const auto at =
+        found->find(znodes::ConfigEntity{znodes::ConfigType::brokers, broker, {}}.path());
+    return at == found->end() ? std::optional(Properties()) : at->second;
   };
-  store_->load(znodes::ConfigType::brokers, std::move(apply));
+  stored_.cluster_default = stored(std::string(znodes::kDefaultEntity));
+  context_.topic_configs().set_defaults_changed_ms(
+      store_->changed_ms({znodes::ConfigType::brokers, std::string(znodes::kDefaultEntity), {}}));
+  const std::optional<Properties> own = stored(std::to_string(context_.self().value));
+  decode_own_configs(own);
+  if (own && StoredPasswords(context_.config()).renewed(*own)) reencode_passwords();
+  if (Status status = apply_at_start(context_.configuration().get()->sources.fixed); !status)
+    co_return status;
+  co_return co_await load_topic_configs();
 }
 
-void ConfigSubsystem::load_topic_configs(StepDone done) {
-  auto apply = [this, done = std::move(done)](Result<ConfigStore::Configs> found) mutable {
-    if (!found) return done(found.error());
-    const TieredTopics tiered = tiered_topics_in(*found);
-    for (auto& [path, overrides] : *found) {
-      const Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
-      if (!entity) continue;
-      if (overrides) {
-        context_.topic_configs().set(entity->entity, *std::move(overrides),
-                                     store_->changed_ms(*entity));
-      } else {
-        context_.topic_configs().set_unreadable(entity->entity);
-      }
+Async<Status> ConfigSubsystem::load_topic_configs() {
+  Awaited<Result<ConfigStore::Configs>> loaded(context_.loop());
+  store_->load(znodes::ConfigType::topics, loaded.callback());
+  Result<ConfigStore::Configs> found = co_await loaded;
+  if (!found) co_return found.error();
+  const TieredTopics tiered = tiered_topics_in(*found);
+  for (auto& [path, overrides] : *found) {
+    const Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
+    if (!entity) continue;
+    if (overrides) {
+      context_.topic_configs().set(entity->entity, *std::move(overrides),
+                                   store_->changed_ms(*entity));
+    } else {
+      context_.topic_configs().set_unreadable(entity->entity);
     }
-    check_can_serve(tiered, context_.configuration().get()->sources,
-                    context_.services().get<ZookeeperSession>(),
-                    [this, done = std::move(done)](Status status) mutable {
-                      if (!status) return done(std::move(status));
-                      load_group_configs(std::move(done));
-                    });
-  };
-  store_->load(znodes::ConfigType::topics, std::move(apply));
+  }
+  Awaited<Status> checked(context_.loop());
+  check_can_serve(tiered, context_.configuration().get()->sources,
+                  context_.services().get<ZookeeperSession>(), checked.callback());
+  const Status status = co_await checked;
+  if (!status) co_return status;
+  co_return co_await load_group_configs();
 }
 
-void ConfigSubsystem::load_group_configs(StepDone done) {
-  auto apply = [this, done = std::move(done)](Result<ConfigStore::Configs> found) mutable {
-    if (!found) return done(found.error());
-    for (const auto& [path, overrides] : *found)
-      if (const auto entity = znodes::parse_entity_path(path); entity && overrides)
-        apply_group_config(*entity, *overrides);
-    done({});
-  };
-  store_->load(znodes::ConfigType::groups, std::move(apply));
+Async<Status> ConfigSubsystem::load_group_configs() {
+  Awaited<Result<ConfigStore::Configs>> loaded(context_.loop());
+  store_->load(znodes::ConfigType::groups, loaded.callback());
+  Result<ConfigStore::Configs> found = co_await loaded;
+  if (!found) co_return found.error();
+  for (const auto& [path, overrides] : *found)
+    if (const auto entity = znodes::parse_entity_path(path); entity && overrides)
+      apply_group_config(*entity, *overrides);
+  co_return Status();
 }
 
 void ConfigSubsystem::apply_group_config(const znodes::ConfigEntity& entity,

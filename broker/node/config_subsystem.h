@@ -28,7 +28,7 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   // The steps of the start, in this order.
   // Needs the ZooKeeper session and the broker id. Reads the configs of brokers, topics and groups,
   // so that they are in force before logs are loaded and other parts are built.
-  void load(StepDone done);
+  Async<Status> load();
   // Adds what server.properties leaves to the cluster: the protocol version and, in a cluster that
   // was taken over from Kafka 2, the listeners that keys such as host.name stand for.
   Status complete_file(const std::string& protocol_version, const znodes::ClusterVersion& cluster);
@@ -45,8 +45,8 @@ class ConfigSubsystem final : public Subsystem, private ConfigListener {
   void on_config(const znodes::ConfigEntity& entity, const znodes::ConfigMap& config) override;
   bool applies_here(const znodes::ConfigEntity& entity) const;
   void audit_change(const znodes::ConfigEntity& entity, const znodes::ConfigMap& config) const;
-  void load_topic_configs(StepDone done);
-  void load_group_configs(StepDone done);
+  Async<Status> load_topic_configs();
+  Async<Status> load_group_configs();
   void apply_group_config(const znodes::ConfigEntity& entity, const znodes::ConfigMap& config);
   void decode_own_configs(const std::optional<Properties>& stored);
   void reencode_passwords();

@@ -27,9 +27,10 @@ Status with_reason(Status status, const ZookeeperSession& session) {
   return Error{status.code(), status.error().message + "; " + reason};
 }
 
-std::string connection_timeout_text(const std::string& servers) {
-  return "Timed out waiting for connection: no ZooKeeper server of " + servers +
-         " answered within zookeeper.connection.timeout.ms";
+Error connection_timeout(const std::string& servers, const std::string& suffix = "") {
+  return {ErrorCode::BROKER_NOT_AVAILABLE,
+          "Timed out waiting for connection: no ZooKeeper server of " + servers +
+              " answered within zookeeper.connection.timeout.ms" + suffix};
 }
 
 }  // namespace
@@ -40,47 +41,36 @@ CoordinationSubsystem::CoordinationSubsystem(NodeContext& context, Subsystem& al
                              tiering_gate_);
 }
 
-void CoordinationSubsystem::join(const LogDirectories::Identity& on_disk, StepDone done) {
-  context_.run_steps(
-      {
-          [this](StepDone next) { create_chroot(std::move(next)); },
-          [this, &on_disk](StepDone next) { connect(on_disk, std::move(next)); },
-          [this](StepDone next) { ask_admission(*session_, std::move(next)); },
-          [this, &on_disk](StepDone next) { settle_cluster_id(on_disk, std::move(next)); },
-          [this, &on_disk](StepDone next) { settle_broker_id(on_disk, std::move(next)); },
-          [this](StepDone next) { claim_broker_id(std::move(next)); },
-      },
-      std::move(done));
+Async<Status> CoordinationSubsystem::join(const LogDirectories::Identity& on_disk) {
+  Status status = co_await create_chroot();
+  if (status) status = co_await connect(on_disk);
+  if (status) status = co_await ask_admission(context_.zookeeper());
+  if (status) status = co_await settle_cluster_id(on_disk);
+  if (status) status = co_await settle_broker_id(on_disk);
+  if (!status) co_return status;
+  identity_.id = context_.self();
+  if (guard_on("H33 j")) status = co_await await_free_broker_id(context_.zookeeper(), identity_.id);
+  co_return status;
 }
 
-StepDone CoordinationSubsystem::with_connection_timeout(std::string message, StepDone done) {
-  return context_.with_timeout(Duration::millis(context_.config().zookeeper_connection_timeout_ms),
-                               Error{ErrorCode::BROKER_NOT_AVAILABLE, std::move(message)},
-                               std::move(done));
-}
-
-void CoordinationSubsystem::create_chroot(StepDone done) {
+Async<Status> CoordinationSubsystem::create_chroot() {
   const Result<ConnectString> parsed = parse_connect_string(context_.config().zookeeper_connect);
-  if (!parsed) return done(parsed.error());
+  if (!parsed) co_return parsed.error();
   context_.edit_config().zookeeper_connect = parsed->str();  // adds the default ports
-  if (parsed->chroot.empty()) return done({});
+  if (parsed->chroot.empty()) co_return Status();
   root_session_ = context_.ports().open_session(parsed->servers_text(), {});
-  auto close_root_session = [this, done = std::move(done)](Status status) mutable {
-    status = with_reason(std::move(status), *root_session_);
-    root_session_->close([this, status = std::move(status), done = std::move(done)]() mutable {
-      // The session must not be destroyed inside its own callback.
-      context_.loop().post([this, status = std::move(status), done = std::move(done)]() mutable {
-        root_session_.reset();
-        done(std::move(status));
-      });
-    });
-  };
-  ensure_path(*root_session_, parsed->chroot,
-              with_connection_timeout(connection_timeout_text(parsed->servers_text()),
-                                      std::move(close_root_session)));
+  Awaited<Status> created(context_.loop());
+  created.end_within(Duration::millis(context_.config().zookeeper_connection_timeout_ms),
+                     connection_timeout(parsed->servers_text()));
+  ensure_path(*root_session_, parsed->chroot, created.callback());
+  Status status = co_await created;
+  status = with_reason(std::move(status), *root_session_);
+  co_await async_call<bool>(context_.loop(), &ZookeeperSession::close, *root_session_);
+  root_session_.reset();
+  co_return status;
 }
 
-void CoordinationSubsystem::connect(const LogDirectories::Identity& on_disk, StepDone done) {
+Async<Status> CoordinationSubsystem::connect(const LogDirectories::Identity& on_disk) {
   const BrokerConfig& config = context_.config();
   SessionFile file;
   if (on_disk.first_place) file = {config.log_dirs.front() + kSessionFile, *on_disk.first_place};
@@ -88,74 +78,58 @@ void CoordinationSubsystem::connect(const LogDirectories::Identity& on_disk, Ste
   metrics_ = std::make_unique<ZookeeperMetrics>(context_.metrics(), *session_);
   context_.services().provide(*session_);
   // The first operation that completes shows that the session is established.
-  ensure_persistent_paths(
-      *session_,
-      with_connection_timeout(connection_timeout_text(config.zookeeper_connect) + " (" +
-                                  std::to_string(config.zookeeper_connection_timeout_ms) + ")",
-                              [this, done = std::move(done)](Status status) mutable {
-                                done(with_reason(std::move(status), *session_));
-                              }));
+  Awaited<Status> created(context_.loop());
+  const auto timeout_ms = config.zookeeper_connection_timeout_ms;
+  created.end_within(
+      Duration::millis(timeout_ms),
+      connection_timeout(config.zookeeper_connect, fmt::format(" ({})", timeout_ms)));
+  ensure_persistent_paths(*session_, created.callback());
+  const Status status = co_await created;
+  co_return with_reason(status, *session_);
 }
 
-void CoordinationSubsystem::settle_cluster_id(const LogDirectories::Identity& on_disk,
-                                              StepDone done) {
-  if (on_disk.cluster_id) return confirm_cluster_id(*on_disk.cluster_id, std::move(done));
-  obtain_cluster_id(*session_, context_.ports().random,
-                    [this, done = std::move(done)](Result<std::string> found) mutable {
-                      if (!found) return done(found.error());
-                      identity_.cluster_id = *std::move(found);
-                      done({});
-                    });
+Async<Status> CoordinationSubsystem::settle_cluster_id(const LogDirectories::Identity& on_disk) {
+  if (on_disk.cluster_id) co_return co_await confirm_cluster_id(*on_disk.cluster_id);
+  const auto found = co_await obtain_cluster_id(context_.zookeeper(), context_.ports().random);
+  if (!found) co_return found.error();
+  identity_.cluster_id = *found;
+  co_return Status();
 }
 
 // A broker whose logs belong to a cluster never creates a cluster id. A new id in ZooKeeper would
 // lock out the brokers of that cluster after its znodes have been restored.
-void CoordinationSubsystem::confirm_cluster_id(const std::string& on_disk, StepDone done) {
-  const std::string path(znodes::kClusterId);
-  auto compare = [this, path, on_disk, done = std::move(done)](
-                     ZkOutcome outcome, const ZnodeData& data, const ZnodeStat&) mutable {
-    if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node)
-      return done(zookeeper_error("read", path, outcome));
-    const Result<std::string> found =
-        outcome == ZkOutcome::ok ? znodes::parse_cluster_id(data.value_or("")) : std::string();
-    if (!found) return done(found.error());
-    if (*found == on_disk) {
-      identity_.cluster_id = on_disk;
-      return done({});
-    }
-    const std::string there = found->empty() ? "has no cluster" : "has cluster " + *found;
-    done(Error{ErrorCode::INCONSISTENT_CLUSTER_ID,
-               "Wrong cluster: log.dirs belong to cluster " + on_disk +
-                   " (meta.properties), but ZooKeeper at " + context_.config().zookeeper_connect +
-                   " " + there +
-                   ": correct zookeeper.connect (also its chroot) or log.dirs, or restore "
-                   "ZooKeeper's data. If that is lost, see `quokka recover-metadata --help`"});
-  };
-  session_->get(path, Watch::no, std::move(compare));
+Async<Status> CoordinationSubsystem::confirm_cluster_id(const std::string& on_disk) {
+  const auto text = co_await context_.zookeeper().read(std::string(znodes::kClusterId));
+  if (!text) co_return text.error();
+  const Result<std::string> found = *text ? znodes::parse_cluster_id(**text) : std::string();
+  if (!found) co_return found.error();
+  if (*found == on_disk) {
+    identity_.cluster_id = on_disk;
+    co_return Status();
+  }
+  const std::string there = found->empty() ? "has no cluster" : "has cluster " + *found;
+  co_return Error{ErrorCode::INCONSISTENT_CLUSTER_ID,
+                  "Wrong cluster: log.dirs belong to cluster " + on_disk +
+                      " (meta.properties), but ZooKeeper at " +
+                      context_.config().zookeeper_connect + " " + there +
+                      ": correct zookeeper.connect (also its chroot) or log.dirs, or restore "
+                      "ZooKeeper's data. If that is lost, see `quokka recover-metadata --help`"};
 }
 
-void CoordinationSubsystem::settle_broker_id(const LogDirectories::Identity& on_disk,
-                                             StepDone done) {
+Async<Status> CoordinationSubsystem::settle_broker_id(const LogDirectories::Identity& on_disk) {
   if (context_.self().value < 0 && on_disk.broker_id)
     context_.edit_config().broker_id = *on_disk.broker_id;
-  if (context_.self().value >= 0) return done({});
+  if (context_.self().value >= 0) co_return Status();
   if (on_disk.has_unowned_logs)
-    return done(Error{ErrorCode::INVALID_CONFIG,
-                      "log.dirs have partitions, but no meta.properties with a broker.id, and a "
-                      "generated id would not own these "
-                      "partitions: set broker.id to the id that this broker had"});
-  generate_broker_id(*session_, context_.config().reserved_broker_max_id,
-                     [this, done = std::move(done)](Result<BrokerId> generated) mutable {
-                       if (!generated) return done(generated.error());
-                       context_.edit_config().broker_id = *generated;
-                       done({});
-                     });
-}
-
-void CoordinationSubsystem::claim_broker_id(StepDone done) {
-  identity_.id = context_.self();
-  if (!guard_on("H33 j")) return done({});
-  await_free_broker_id(*session_, context_.loop(), identity_.id, std::move(done));
+    co_return Error{ErrorCode::INVALID_CONFIG,
+                    "log.dirs have partitions, but no meta.properties with a broker.id, and a "
+                    "generated id would not own these "
+                    "partitions: set broker.id to the id that this broker had"};
+  const Result<BrokerId> generated =
+      co_await generate_broker_id(context_.zookeeper(), context_.config().reserved_broker_max_id);
+  if (!generated) co_return generated.error();
+  context_.edit_config().broker_id = *generated;
+  co_return Status();
 }
 
 znodes::Broker CoordinationSubsystem::registration_of(
@@ -179,13 +153,11 @@ znodes::Broker CoordinationSubsystem::registration_of(
   return znode;
 }
 
-void CoordinationSubsystem::register_broker(StepDone done) {
+Async<Status> CoordinationSubsystem::register_broker() {
   features_ = std::make_unique<FeatureEpoch>(
       *session_, features_epoch_, [this](const std::string& reason) { context_.fail(reason); });
-  features_->start([this](bool) {
-    features_known_ = true;
-    if (on_features_known_) std::exchange(on_features_known_, nullptr)({});
-  });
+  Awaited<> features_known(context_.loop());
+  features_->start(features_known.callback());
   registration_ =
       std::make_unique<BrokerRegistration>(*session_, context_.loop(), identity_.id,
                                            registration_of(context_.config().listeners.advertised));
@@ -212,9 +184,13 @@ void CoordinationSubsystem::register_broker(StepDone done) {
         kafka4_support_->on_registrations(registrations);
       });
   registration_watch_->start();
-  registration_->start([done = std::move(done)](Result<BrokerEpoch> epoch) mutable {
-    done(epoch ? Status() : Status(epoch.error()));
-  });
+  Awaited<Result<BrokerEpoch>> registered(context_.loop());
+  registration_->start(registered.callback());
+  const Result<BrokerEpoch> first_epoch = co_await registered;
+  if (!first_epoch) co_return first_epoch.error();
+  features_known.end_within(kFeatureWait, false);
+  co_await features_known;
+  co_return Status();
 }
 
 void CoordinationSubsystem::tick() {
@@ -225,11 +201,6 @@ void CoordinationSubsystem::tick() {
 
 void CoordinationSubsystem::update_kafka4_gate() {
   if (kafka4_support_) kafka4_support_->tick();
-}
-
-void CoordinationSubsystem::await_features(StepDone done) {
-  if (features_known_) return done({});
-  on_features_known_ = context_.with_timeout(kFeatureWait, {}, std::move(done));
 }
 
 void CoordinationSubsystem::advertise(const std::vector<ListenerEndpoint>& advertised,

@@ -28,12 +28,11 @@ class CoordinationSubsystem final : public Subsystem {
   // The steps of the start, in this order.
   // Connects to ZooKeeper, settles the cluster id and the broker id, and waits until no other
   // session holds that id. `on_disk` is the identity of the log directories, and must outlive this.
-  void join(const LogDirectories::Identity& on_disk, StepDone done);
-  // Creates /brokers/ids/<id> with the advertised listeners.
-  void register_broker(StepDone done);
-  // Waits up to a second for /feature, which the controller of a new cluster creates at about this
-  // time, so that the first ApiVersions response already has its version.
-  void await_features(StepDone done);
+  Async<Status> join(const LogDirectories::Identity& on_disk);
+  // Creates /brokers/ids/<id> with the advertised listeners. Then waits up to a second for
+  // /feature, which the controller of a new cluster creates at about this time, so that the first
+  // ApiVersions response already has its version.
+  Async<Status> register_broker();
   // Judges the features of Kafka 4 by the current view, without waiting for the next tick.
   void update_kafka4_gate();
 
@@ -50,13 +49,11 @@ class CoordinationSubsystem final : public Subsystem {
   bool is_registered() const { return is_registered_.load(); }
 
  private:
-  void create_chroot(StepDone done);
-  void connect(const LogDirectories::Identity& on_disk, StepDone done);
-  void settle_cluster_id(const LogDirectories::Identity& on_disk, StepDone done);
-  void confirm_cluster_id(const std::string& on_disk, StepDone done);
-  void settle_broker_id(const LogDirectories::Identity& on_disk, StepDone done);
-  void claim_broker_id(StepDone done);
-  StepDone with_connection_timeout(std::string message, StepDone done);
+  Async<Status> create_chroot();
+  Async<Status> connect(const LogDirectories::Identity& on_disk);
+  Async<Status> settle_cluster_id(const LogDirectories::Identity& on_disk);
+  Async<Status> confirm_cluster_id(const std::string& on_disk);
+  Async<Status> settle_broker_id(const LogDirectories::Identity& on_disk);
   znodes::Broker registration_of(const std::vector<ListenerEndpoint>& advertised) const;
 
   NodeContext& context_;
@@ -79,8 +76,6 @@ class CoordinationSubsystem final : public Subsystem {
   std::unique_ptr<FeatureEpoch> features_;
   std::unique_ptr<Kafka4Support> kafka4_support_;
   std::unique_ptr<RegistrationWatch> registration_watch_;
-  bool features_known_ = false;
-  StepDone on_features_known_;
 };
 
 }  // namespace quokka

@@ -81,18 +81,16 @@ void ListenerSubsystem::admit_brokers() {
   calls_.start();
 }
 
-void ListenerSubsystem::admit_clients(StepDone done) {
-  if (knows_cluster()) {
-    // Only the view shows a stopped Kafka broker that holds replicas.
-    coordination_.update_kafka4_gate();
-    calls_.admit_clients();
-    return done({});
+Async<Status> ListenerSubsystem::admit_clients() {
+  while (!knows_cluster()) {
+    if (context_.loop().now() - brokers_admitted_at_ >= kSilenceWarningInterval)
+      warn_of_silent_controller();
+    co_await pause_for(context_.loop(), kViewCheckInterval);
   }
-  if (context_.loop().now() - brokers_admitted_at_ >= kSilenceWarningInterval)
-    warn_of_silent_controller();
-  context_.loop().call_after(kViewCheckInterval, [this, done = std::move(done)]() mutable {
-    if (!context_.is_stopping()) admit_clients(std::move(done));
-  });
+  // Only the view shows a stopped Kafka broker that holds replicas.
+  coordination_.update_kafka4_gate();
+  calls_.admit_clients();
+  co_return Status();
 }
 
 bool ListenerSubsystem::knows_cluster() {

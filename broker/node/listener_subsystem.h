@@ -20,12 +20,13 @@ class ListenerSubsystem final : public Subsystem {
 
   // The steps of the start, in this order.
   // Binds the listeners, and completes the advertised addresses in NodeContext::config().
+  // It takes a callback, because has_listened() must also change during a stop.
   void listen(CallHandler& handler, StepDone done);
   // Accepts connections and serves the requests of brokers.
   void admit_brokers();
   // Serves clients as soon as the controller has sent the cluster's metadata. A client that got an
   // empty Metadata response before that would believe that its topics do not exist.
-  void admit_clients(StepDone done);
+  Async<Status> admit_clients();
 
   // True once listen() has ended, also with an error.
   bool has_listened() const { return has_listened_; }

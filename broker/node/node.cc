@@ -84,55 +84,47 @@ void Node::add_serving_subsystems() {
 void Node::start(Function<void(Status)> started, Function<void(std::string why)> failed) {
   context_->on_failure(std::move(failed));
   context_->loop().post(
-      [this, started = std::move(started)]() mutable { run_start(std::move(started)); });
+      [this, started = std::move(started)]() mutable { spawn(context_->until_stop(), run_start(), std::move(started)); });
 }
 
 // Recovery truncates and deletes, so no log is loaded before the directories are known to belong to
 // this cluster and no other broker runs with this id. The broker registers only when it can serve.
-void Node::run_start(StepDone started) {
-  context_->run_steps(
-      {
-          [this](StepDone done) { storage_.open(std::move(done)); },
-          [this](StepDone done) { coordination_.join(storage_.identity(), std::move(done)); },
-          [this](StepDone done) { storage_.detect_missing_disks(std::move(done)); },
-          [this](StepDone done) { storage_.bind_identity(cluster_id(), std::move(done)); },
-          [this](StepDone done) { recovery_.check_at_start(storage_.identity().stamp, std::move(done)); },
-          [this](StepDone done) { configs_.load(std::move(done)); },
-          [this](StepDone done) { protocol_version_.settle(std::move(done)); },
-          [this](StepDone done) { security_.load(std::move(done)); },
-          [this](StepDone done) { storage_.count_start(std::move(done)); },
-          [this](StepDone done) {
-            report_broker_state(metrics(), BrokerState::recovery);
-            storage_.load(std::move(done));
-          },
-          [this](StepDone done) {
-            add_serving_subsystems();
-            subsystems_->prepare(std::move(done));
-          },
-          [this](StepDone done) {
-            QUOKKA_CHECK(context_->services().is_complete(),
-                         "no subsystem provides one of the parts that Services lists");
-            dispatch_ = std::make_unique<Dispatch>(context_->services());
-            listeners_.listen(*dispatch_, std::move(done));
-          },
-          [this](StepDone done) {
-            controller_->join_election();
-            coordination_.register_broker(std::move(done));
-          },
-          [this](StepDone done) { coordination_.await_features(std::move(done)); },
-          [this](StepDone done) {
-            listeners_.admit_brokers();
-            subsystems_->start();
-            configs_.watch(std::move(done));
-            tick();
-          },
-          [this](StepDone done) { listeners_.admit_clients(std::move(done)); },
-          [this](StepDone done) {
-            report_broker_state(metrics(), BrokerState::running);
-            done({});
-          },
-      },
-      std::move(started));
+Async<Status> Node::run_start() {
+  Loop& loop = context_->loop();
+  Status status = co_await storage_.open();
+  if (status) status = co_await coordination_.join(storage_.identity());
+  if (status) status = co_await storage_.detect_missing_disks();
+  if (status) status = co_await storage_.bind_identity(cluster_id());
+  if (status) status = co_await async_call(loop, &RecoverySubsystem::check_at_start, recovery_, storage_.identity().stamp);
+  if (status) status = co_await configs_.load();
+  if (status) status = co_await protocol_version_.settle();
+  if (status) status = co_await security_.load();
+  if (status) status = co_await storage_.count_start();
+  if (!status) co_return status;
+
+  report_broker_state(metrics(), BrokerState::recovery);
+  status = co_await async_call(loop, &StorageSubsystem::load, storage_);
+  if (!status) co_return status;
+  add_serving_subsystems();
+  status = co_await async_call(loop, &Subsystem::prepare, *subsystems_);
+  if (!status) co_return status;
+
+  QUOKKA_CHECK(context_->services().is_complete(), "no subsystem provides one of the parts that Services lists");
+  dispatch_ = std::make_unique<Dispatch>(context_->services());
+  status = co_await async_call(loop, &ListenerSubsystem::listen, listeners_, *dispatch_);
+  if (!status) co_return status;
+  controller_->join_election();
+  status = co_await coordination_.register_broker();
+  if (!status) co_return status;
+
+  listeners_.admit_brokers();
+  subsystems_->start();
+  const Async<Status> watching = async_call(loop, &ConfigSubsystem::watch, configs_);
+  tick();
+  status = co_await watching;
+  if (status) status = co_await listeners_.admit_clients();
+  if (status) report_broker_state(metrics(), BrokerState::running);
+  co_return status;
 }
 
 void Node::tick() {

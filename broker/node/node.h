@@ -8,6 +8,7 @@
 
 #include "broker/config/configuration.h"
 #include "broker/subsystem/ports.h"
+#include "protocol/base/async.h"
 #include "protocol/base/function.h"
 #include "protocol/base/result.h"
 
@@ -77,7 +78,7 @@ class Node {
 
  private:
   void add_serving_subsystems();
-  void run_start(Function<void(Status)> started);
+  Async<Status> run_start();
   void tick();
   void stop_serving(Task done);
   void stop_and_close(Task done);

@@ -24,53 +24,37 @@ bool has_kafka3_log_directory(Disk& disk, const std::vector<std::string>& log_di
 
 }  // namespace
 
-void ProtocolVersionSubsystem::settle(StepDone done) {
-  on_settled_ = std::move(done);
+Async<Status> ProtocolVersionSubsystem::settle() {
   // The registration of a Kafka broker that was killed disappears within a session timeout.
-  give_up_at_ = context_.loop().now() + kProbeTimeout +
-                Duration::millis(context_.config().zookeeper_session_timeout_ms);
+  const MonoTime give_up_at = context_.loop().now() + kProbeTimeout +
+                              Duration::millis(context_.config().zookeeper_session_timeout_ms);
   probe_ = std::make_unique<VersionProbe>(context_.loop(), context_.streams(),
                                           context_.link_settings("version-probe", kProbeTimeout));
-  context_.on_pool(
-      [this] {
-        context_.ports().calls.prepare_inter_broker_security();
-        return has_kafka3_log_directory(context_.ports().disk, context_.config().log_dirs);
-      },
-      [this](bool has_kafka3_directory) {
-        has_kafka3_log_directory_ = has_kafka3_directory;
-        read_evidence();
-      });
-}
-
-void ProtocolVersionSubsystem::read_evidence() {
-  if (context_.is_stopping()) return;
-  auto probe = [this](Result<VersionEvidence> evidence) {
-    if (!evidence) return on_settled_(evidence.error());
+  const auto inspect = [this] {
+    context_.ports().calls.prepare_inter_broker_security();
+    return has_kafka3_log_directory(context_.ports().disk, context_.config().log_dirs);
+  };
+  const bool has_kafka3_directory = co_await context_.on_pool(inspect);
+  for (bool is_first = true;; is_first = false) {
+    const Result<VersionEvidence> evidence = co_await read_version_evidence(context_.zookeeper());
+    if (!evidence) co_return evidence.error();
     VersionFacts facts{std::nullopt, evidence->stored, evidence->traces, {}};
     if (context_.configuration().get()->sources.fixed.contains("inter.broker.protocol.version"))
       facts.given = context_.config().inter_broker_protocol_version;
-    facts.has_kafka3_log_directory = has_kafka3_log_directory_;
+    facts.has_kafka3_log_directory = has_kafka3_directory;
     facts.user_of_old_record_format = context_.topic_configs().user_of_old_record_format();
-    probe_->ask(evidence->kafka_brokers,
-                [this, facts = std::move(facts)](std::vector<KafkaPeer> peers) mutable {
-                  facts.peers = std::move(peers);
-                  if (!context_.is_stopping()) choose(facts);
-                });
-  };
-  read_version_evidence(context_.services().get<ZookeeperSession>(), std::move(probe));
+    facts.peers = co_await async_call<std::vector<KafkaPeer>>(context_.loop(), &VersionProbe::ask,
+                                                              *probe_, evidence->kafka_brokers);
+    const Result<VersionChoice> choice = choose_protocol_version(facts);
+    if (choice) co_return co_await adopt(*choice, facts.stored == choice->to_store);
+    if (choice.code() != ErrorCode::BROKER_NOT_AVAILABLE || context_.loop().now() >= give_up_at)
+      co_return choice.error();
+    if (is_first) log_warn("Waiting before this broker joins: {}", choice.error().message);
+    co_await pause_for(context_.loop(), kProbeBackoff);
+  }
 }
 
-void ProtocolVersionSubsystem::choose(const VersionFacts& facts) {
-  const Result<VersionChoice> choice = choose_protocol_version(facts);
-  if (choice) return adopt(*choice, facts.stored == choice->to_store);
-  if (choice.code() != ErrorCode::BROKER_NOT_AVAILABLE || context_.loop().now() >= give_up_at_)
-    return on_settled_(choice.error());
-  if (!std::exchange(has_logged_wait_, true))
-    log_warn("Waiting before this broker joins: {}", choice.error().message);
-  context_.loop().call_after(kProbeBackoff, [this] { read_evidence(); });
-}
-
-void ProtocolVersionSubsystem::adopt(const VersionChoice& choice, bool is_stored) {
+Async<Status> ProtocolVersionSubsystem::adopt(const VersionChoice& choice, bool is_stored) {
   log_info("Using inter.broker.protocol.version={} ({})", choice.in_force, choice.origin);
   if (choice.is_estimate)
     log_warn(
@@ -86,11 +70,9 @@ void ProtocolVersionSubsystem::adopt(const VersionChoice& choice, bool is_stored
     log_info(
         "The consumer group protocol (KIP-848) needs inter.broker.protocol.version=3.5 or later, "
         "because older Kafka brokers cannot load its records");
-  if (Status status = configs_.complete_file(choice.in_force, choice.to_store);
-      !status || is_stored)
-    return on_settled_(std::move(status));
-  store_cluster_version(context_.services().get<ZookeeperSession>(), choice.to_store,
-                        [this](const Status& stored) { on_settled_(stored); });
+  const Status status = configs_.complete_file(choice.in_force, choice.to_store);
+  if (!status || is_stored) co_return status;
+  co_return co_await store_cluster_version(context_.zookeeper(), choice.to_store);
 }
 
 void ProtocolVersionSubsystem::tick() {
@@ -106,24 +88,23 @@ void ProtocolVersionSubsystem::tick() {
   checked_brokers_ = std::move(live);
   if (newcomers.empty()) return;
   is_checking_ = true;
-  read_kafka_brokers(context_.services().get<ZookeeperSession>(), std::move(newcomers),
-                     [this](const Result<KafkaBrokers>& found) {
-                       check_newcomers(found ? *found : KafkaBrokers());
-                     });
+  spawn(context_.until_stop(), check_newcomers(std::move(newcomers)),
+        [this](bool) { is_checking_ = false; });
 }
 
 // Logs an error for each Kafka broker that has joined and is too old for our protocol version.
 // Quokka chooses its protocol version at startup, so it cannot lower it for a broker that joins.
-void ProtocolVersionSubsystem::check_newcomers(const KafkaBrokers& brokers) {
-  probe_->ask(brokers, [this](const std::vector<KafkaPeer>& peers) {
-    is_checking_ = false;
-    for (const KafkaPeer& peer : peers)
-      if (const Status status =
-              check_kafka_peer(peer, context_.config().inter_broker_protocol_version);
-          !status)
-        log_error("Replication with a broker of this cluster will fail: {}",
-                  status.error().message);
-  });
+Async<bool> ProtocolVersionSubsystem::check_newcomers(std::vector<BrokerId> ids) {
+  const auto brokers = co_await read_kafka_brokers(context_.zookeeper(), std::move(ids));
+  if (!brokers) co_return false;
+  const auto peers = co_await async_call<std::vector<KafkaPeer>>(
+      context_.loop(), &VersionProbe::ask, *probe_, *brokers);
+  for (const KafkaPeer& peer : peers)
+    if (const Status status =
+            check_kafka_peer(peer, context_.config().inter_broker_protocol_version);
+        !status)
+      log_error("Replication with a broker of this cluster will fail: {}", status.error().message);
+  co_return true;
 }
 
 }  // namespace quokka

@@ -21,22 +21,16 @@ class ProtocolVersionSubsystem final : public Subsystem {
 
   // A step of the start. It needs the dynamic configs, which may hold the credentials for other
   // brokers, and precedes everything that writes records or znodes in a versioned format.
-  void settle(StepDone done);
+  Async<Status> settle();
   void tick() override;
 
  private:
-  void read_evidence();
-  void choose(const VersionFacts& facts);
-  void adopt(const VersionChoice& choice, bool is_stored);
-  void check_newcomers(const KafkaBrokers& brokers);
+  Async<Status> adopt(const VersionChoice& choice, bool is_stored);
+  Async<bool> check_newcomers(std::vector<BrokerId> ids);
 
   NodeContext& context_;
   ConfigSubsystem& configs_;
   std::unique_ptr<VersionProbe> probe_;
-  StepDone on_settled_;
-  MonoTime give_up_at_;
-  bool has_kafka3_log_directory_ = false;
-  bool has_logged_wait_ = false;
   std::vector<BrokerId> checked_brokers_;  // ascending
   int64_t checked_digest_ = 0;
   bool is_checking_ = false;

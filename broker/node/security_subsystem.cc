@@ -12,19 +12,19 @@ SecuritySubsystem::SecuritySubsystem(NodeContext& context)
   context.services().provide(refusals_, authorizer_);
 }
 
-void SecuritySubsystem::load(StepDone done) {
-  auto apply = [this, done = std::move(done)](Result<ConfigStore::Configs> found) mutable {
-    if (!found) return done(found.error());
-    for (const auto& [path, config] : *found) {
-      const Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
-      if (entity && config) credentials_.set(*entity, *config);
-    }
-    load_tokens_and_acls(std::move(done));
-  };
-  context_.services().get<ConfigStore>().load(znodes::ConfigType::users, std::move(apply));
+Async<Status> SecuritySubsystem::load() {
+  Awaited<Result<ConfigStore::Configs>> loaded(context_.loop());
+  context_.services().get<ConfigStore>().load(znodes::ConfigType::users, loaded.callback());
+  Result<ConfigStore::Configs> found = co_await loaded;
+  if (!found) co_return found.error();
+  for (const auto& [path, config] : *found) {
+    const Result<znodes::ConfigEntity> entity = znodes::parse_entity_path(path);
+    if (entity && config) credentials_.set(*entity, *config);
+  }
+  co_return co_await load_tokens_and_acls();
 }
 
-void SecuritySubsystem::load_tokens_and_acls(StepDone done) {
+Async<Status> SecuritySubsystem::load_tokens_and_acls() {
   ZookeeperSession& session = context_.services().get<ZookeeperSession>();
   acls_ = std::make_unique<RuleStore>(session, context_.loop(), context_.pool(), authorizer_);
   tokens_ = std::make_unique<DelegationTokenStore>(
@@ -32,10 +32,10 @@ void SecuritySubsystem::load_tokens_and_acls(StepDone done) {
       DelegationTokenStore::Ports{session, context_.loop(), context_.ports().random,
                                   credentials_.tokens()});
   context_.services().provide(*acls_, *tokens_);
-  tokens_->start([this, done = std::move(done)](Status status) mutable {
-    if (!status || !authorizer_.enabled()) return done(std::move(status));
-    acls_->start(std::move(done));
-  });
+  const Status status =
+      co_await async_call(context_.loop(), &DelegationTokenStore::start, *tokens_);
+  if (!status || !authorizer_.enabled()) co_return status;
+  co_return co_await async_call(context_.loop(), &RuleStore::start, *acls_);
 }
 
 void SecuritySubsystem::tick() {

@@ -21,7 +21,7 @@ class SecuritySubsystem final : public Subsystem {
 
   // A step of the start that needs the ConfigStore. It must end before the listeners open, because
   // other brokers authenticate with these credentials.
-  void load(StepDone done);
+  Async<Status> load();
 
   // Any thread.
   const Credentials& credentials() const { return credentials_; }
@@ -31,7 +31,7 @@ class SecuritySubsystem final : public Subsystem {
                         const znodes::ConfigMap& config) override;
 
  private:
-  void load_tokens_and_acls(StepDone done);
+  Async<Status> load_tokens_and_acls();
 
   NodeContext& context_;
   Credentials credentials_;

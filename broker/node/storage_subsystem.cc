@@ -75,46 +75,39 @@ StorageSubsystem::StorageSubsystem(NodeContext& context, Subsystem& all)
   context.services().provide(directories_);
 }
 
-void StorageSubsystem::open(StepDone done) {
-  auto check = [this, done = std::move(done)](Result<LogDirectories::Identity> found) mutable {
-    if (!found) return done(found.error());
-    identity_ = *std::move(found);
-    const BrokerId configured = context_.config().broker_id;
-    if (!identity_.broker_id || configured.value < 0 || *identity_.broker_id == configured)
-      return done({});
-    done(Error{ErrorCode::INVALID_CONFIG,
-               "broker.id is " + std::to_string(configured.value) +
-                   ", but log.dirs store broker.id " + std::to_string(identity_.broker_id->value) +
-                   " in meta.properties: correct broker.id or log.dirs"});
-  };
-  context_.on_pool([this] { return directories_.open(); }, std::move(check));
+Async<Status> StorageSubsystem::open() {
+  const auto open_all = [this] { return directories_.open(); };
+  Result<LogDirectories::Identity> found = co_await context_.on_pool(open_all);
+  if (!found) co_return found.error();
+  identity_ = *std::move(found);
+  const BrokerId configured = context_.config().broker_id;
+  if (!identity_.broker_id || configured.value < 0 || *identity_.broker_id == configured)
+    co_return Status();
+  co_return Error{ErrorCode::INVALID_CONFIG,
+                  "broker.id is " + std::to_string(configured.value) +
+                      ", but log.dirs store broker.id " +
+                      std::to_string(identity_.broker_id->value) +
+                      " in meta.properties: correct broker.id or log.dirs"};
 }
 
-void StorageSubsystem::detect_missing_disks(StepDone done) {
-  if (!identity_.has_empty_directory) return done({});
-  auto expect = [this, done = std::move(done)](Result<std::vector<TopicPartition>> found) mutable {
-    if (!found) return done(found.error());
-    context_.on_pool(
-        [this, partitions = *std::move(found)] { return directories_.expect_logs(partitions); },
-        std::move(done));
-  };
-  find_sole_replicas(context_.services().get<ZookeeperSession>(), context_.self(),
-                     std::move(expect));
+Async<Status> StorageSubsystem::detect_missing_disks() {
+  if (!identity_.has_empty_directory) co_return Status();
+  const auto found = co_await find_sole_replicas(context_.zookeeper(), context_.self());
+  if (!found) co_return found.error();
+  const auto expect = [this, partitions = *found] { return directories_.expect_logs(partitions); };
+  co_return co_await context_.on_pool(expect);
 }
 
-void StorageSubsystem::bind_identity(const std::string& cluster_id, StepDone done) {
-  context_.on_pool(
-      [this, cluster_id] { return directories_.bind_identity(cluster_id, context_.self()); },
-      std::move(done));
+Async<Status> StorageSubsystem::bind_identity(const std::string& cluster_id) {
+  return context_.on_pool(
+      [this, cluster_id] { return directories_.bind_identity(cluster_id, context_.self()); });
 }
 
-void StorageSubsystem::count_start(StepDone done) {
-  count_broker_start(context_.services().get<ZookeeperSession>(), context_.self(),
-                     [this, done = std::move(done)](Result<int32_t> count) mutable {
-                       if (!count) return done(count.error());
-                       directories_.set_start_count(*count);
-                       done({});
-                     });
+Async<Status> StorageSubsystem::count_start() {
+  const Result<int32_t> count = co_await count_broker_start(context_.zookeeper(), context_.self());
+  if (!count) co_return count.error();
+  directories_.set_start_count(*count);
+  co_return Status();
 }
 
 void StorageSubsystem::load(StepDone done) {

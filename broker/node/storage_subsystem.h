@@ -20,15 +20,16 @@ class StorageSubsystem final : public Subsystem {
 
   // The steps of the start, in this order.
   // Locks the directories and reads meta.properties.
-  void open(StepDone done);
+  Async<Status> open();
   // Needs the ZooKeeper session. An empty directory may be the mount point of a missing disk, so it
   // goes offline if partitions that only this broker holds are in no other directory.
-  void detect_missing_disks(StepDone done);
+  Async<Status> detect_missing_disks();
   // Writes meta.properties where it is missing.
-  void bind_identity(const std::string& cluster_id, StepDone done);
+  Async<Status> bind_identity(const std::string& cluster_id);
   // Counts this start in ZooKeeper, which reveals a disk that was restored from a snapshot.
-  void count_start(StepDone done);
-  // Needs the topic configs. Loads and recovers all logs, and creates the cleaner.
+  Async<Status> count_start();
+  // Needs the topic configs. Loads and recovers all logs, and creates the cleaner. It takes a
+  // callback, because close() has to know if the load has ended during the stop.
   void load(StepDone done);
 
   // Valid after open().

@@ -10,10 +10,14 @@ SubsystemList::~SubsystemList() {
 }
 
 void SubsystemList::prepare(StepDone done) {
-  std::vector<NodeContext::Step> steps;
+  spawn(context_.until_stop(), prepare_each(), std::move(done));
+}
+
+Async<Status> SubsystemList::prepare_each() {
+  Status status;
   for (const auto& each : subsystems_)
-    steps.emplace_back([&subsystem = *each](StepDone next) { subsystem.prepare(std::move(next)); });
-  context_.run_steps(std::move(steps), std::move(done));
+    if (status) status = co_await async_call(context_.loop(), &Subsystem::prepare, *each);
+  co_return status;
 }
 
 void SubsystemList::start() {

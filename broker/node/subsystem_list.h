@@ -45,6 +45,7 @@ class SubsystemList final : public Subsystem {
   void stop(Task done) override { run_stop_phase(&Subsystem::stop, 0, std::move(done)); }
 
  private:
+  Async<Status> prepare_each();
   void run_stop_phase(void (Subsystem::*phase)(Task), size_t next, Task done);
 
   NodeContext& context_;

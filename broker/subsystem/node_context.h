@@ -3,12 +3,10 @@
 
 #include <algorithm>
 #include <atomic>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "broker/config/configuration.h"
 #include "broker/config/control_plane.h"
@@ -20,6 +18,7 @@
 #include "broker/subsystem/ports.h"
 #include "broker/subsystem/services.h"
 #include "broker/subsystem/subsystem.h"
+#include "coord/session/async_session.h"
 #include "coord/view/cluster_view.h"
 
 namespace quokka {
@@ -29,8 +28,6 @@ namespace quokka {
 // fail() may be called on any thread, everything else only on the coordination loop.
 class NodeContext {
  public:
-  using Step = std::function<void(StepDone)>;
-
   NodeContext(LoadedConfig loaded, NodePorts ports)
       : ports_(std::move(ports)),
         config_(std::move(loaded.config)),
@@ -93,11 +90,8 @@ class NodeContext {
     return link;
   }
 
-  // Runs the steps one after another, and calls `done` after the last one or the first error. Once
-  // the node is stopping, no further step begins and `done` is not called.
-  void run_steps(std::vector<Step> steps, StepDone done) {
-    run_step(std::make_shared<const std::vector<Step>>(std::move(steps)), 0, std::move(done));
-  }
+  // Valid once the start has connected to ZooKeeper.
+  AsyncSession zookeeper() { return {services_.get<ZookeeperSession>(), loop()}; }
 
   // Runs `work` on the pool, and then `then` with its result on the coordination loop.
   template <class Work, class Then>
@@ -105,6 +99,14 @@ class NodeContext {
     pool().run([this, work = std::move(work), then = std::move(then)]() mutable {
       loop().post([then = std::move(then), result = work()]() mutable { then(std::move(result)); });
     });
+  }
+
+  // The same for a coroutine. `work` outlives a cancellation, so it must not refer to locals.
+  template <class Work>
+  Async<std::invoke_result_t<Work>> on_pool(Work work) {
+    Awaited<std::invoke_result_t<Work>> result(loop());
+    on_pool(std::move(work), result.callback());
+    co_return co_await result;
   }
 
   // Returns a callback that forwards to `done`. If it is not called within `timeout`, `done` gets
@@ -120,8 +122,10 @@ class NodeContext {
     };
   }
 
-  void begin_stop() { is_stopping_ = true; }
-  bool is_stopping() const { return is_stopping_; }
+  // Owns the coroutines that the beginning of a stop cancels, such as the start.
+  Scope& until_stop() { return until_stop_; }
+  void begin_stop() { until_stop_.close(); }
+  bool is_stopping() const { return until_stop_.is_closed(); }
 
   // Set before the start.
   void on_failure(Function<void(std::string)> failed) { on_failure_ = std::move(failed); }
@@ -131,15 +135,6 @@ class NodeContext {
   }
 
  private:
-  void run_step(const std::shared_ptr<const std::vector<Step>>& steps, size_t next, StepDone done) {
-    if (next == steps->size()) return done({});
-    (*steps)[next]([this, steps, next, done = std::move(done)](Status status) mutable {
-      if (is_stopping_) return;
-      if (!status) return done(std::move(status));
-      run_step(steps, next + 1, std::move(done));
-    });
-  }
-
   const NodePorts ports_;
   BrokerConfig config_;
   Configuration configuration_;
@@ -150,7 +145,7 @@ class NodeContext {
   std::atomic<int64_t> broker_epoch_{-1};
   Function<void(std::string)> on_failure_;
   std::atomic<bool> has_failed_{false};
-  bool is_stopping_ = false;
+  Scope until_stop_{loop()};
 };
 
 }  // namespace quokka

@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <memory>
 #include <optional>
-#include <utility>
 
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/broker.h"
@@ -27,47 +25,6 @@ std::string describe_owner(BrokerId id, const ZnodeData& data, const ZnodeStat& 
                      static_cast<uint64_t>(stat.ephemeral_owner));
 }
 
-class IdWait : public std::enable_shared_from_this<IdWait> {
- public:
-  IdWait(ZookeeperSession& session, Loop& loop, BrokerId id, Function<void(Status)> done, Duration server_tick)
-      : session_(session), loop_(loop), id_(id), path_(znodes::broker_path(id)), done_(std::move(done)), server_tick_(server_tick) {}
-
-  void look() {
-    session_.get(path_, Watch::no, [self = shared_from_this()](ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) {
-      if (outcome == ZkOutcome::session_expired) return self->look_later();
-      if (outcome == ZkOutcome::no_node) return self->done_(Status());
-      if (outcome != ZkOutcome::ok) return self->done_(zookeeper_error("read", self->path_, outcome));
-      self->on_owner(data, stat);
-    });
-  }
-
- private:
-  void on_owner(const ZnodeData& data, const ZnodeStat& stat) {
-    // The registration replaces the znode of an earlier session of ours.
-    if (!guard_on("H33 b") || session_.is_own_session(stat.ephemeral_owner)) return done_(Status());
-    const MonoTime now = loop_.now();
-    if (!give_up_at_) {
-      const Duration wait = Duration::millis(session_.session_timeout_ms()) + server_tick_ + server_tick_;
-      give_up_at_ = now + wait;
-      log_warn("Waiting up to {1} ms for the session of another broker to expire: {0}", describe_owner(id_, data, stat), wait.to_millis());
-    }
-    if (guard_on("H33 c") && now < *give_up_at_) return look_later();
-    done_(id_is_taken(id_, data, stat));
-  }
-
-  void look_later() {
-    loop_.call_after(kLookAgain, [self = shared_from_this()] { self->look(); });
-  }
-
-  ZookeeperSession& session_;
-  Loop& loop_;
-  const BrokerId id_;
-  const std::string path_;
-  Function<void(Status)> done_;
-  const Duration server_tick_;
-  std::optional<MonoTime> give_up_at_;
-};
-
 }  // namespace
 
 Error id_is_taken(BrokerId id, const ZnodeData& data, const ZnodeStat& stat) {
@@ -76,8 +33,26 @@ Error id_is_taken(BrokerId id, const ZnodeData& data, const ZnodeStat& stat) {
   return {ErrorCode::DUPLICATE_BROKER_REGISTRATION, fmt::format("{}: {}", describe_owner(id, data, stat), advice)};
 }
 
-void await_free_broker_id(ZookeeperSession& session, Loop& loop, BrokerId id, Function<void(Status)> done, Duration server_tick) {
-  std::make_shared<IdWait>(session, loop, id, std::move(done), server_tick)->look();
+Async<Status> await_free_broker_id(AsyncSession zk, BrokerId id, Duration server_tick) {
+  const std::string path = znodes::broker_path(id);
+  std::optional<MonoTime> give_up_at;
+  while (true) {
+    const AsyncSession::Znode owner = co_await zk.get(path);
+    if (owner.outcome == ZkOutcome::no_node) co_return Status();
+    if (owner.outcome == ZkOutcome::ok) {
+      // The registration replaces the znode of an earlier session of ours.
+      if (!guard_on("H33 b") || zk.session.is_own_session(owner.stat.ephemeral_owner)) co_return Status();
+      if (!give_up_at) {
+        const Duration wait = Duration::millis(zk.session.session_timeout_ms()) + server_tick + server_tick;
+        give_up_at = zk.loop.now() + wait;
+        log_warn("Waiting up to {1} ms for the session of another broker to expire: {0}", describe_owner(id, owner.data, owner.stat), wait.to_millis());
+      }
+      if (!guard_on("H33 c") || zk.loop.now() >= *give_up_at) co_return id_is_taken(id, owner.data, owner.stat);
+    } else if (owner.outcome != ZkOutcome::session_expired) {
+      co_return zookeeper_error("read", path, owner.outcome);
+    }
+    co_await pause_for(zk.loop, kLookAgain);
+  }
 }
 
 }  // namespace quokka

@@ -1,8 +1,5 @@
 #include "coord/registration/cluster_setup.h"
 
-#include <memory>
-#include <utility>
-
 #include "coord/znodes/broker.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/uuid.h"
@@ -12,66 +9,54 @@ namespace {
 
 std::string parent_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
 
-void create_cluster_id(ZookeeperSession& session, Random& random, Function<void(Result<std::string>)> done) {
+std::string draw_cluster_id(Random& random) {
   Uuid id;
   do {
     const uint64_t high = random.next();
     id = Uuid::from_random(high, random.next());
   } while (id.is_reserved() || id.str()[0] == '-');
-  const std::string path(znodes::kClusterId);
-  session.create(path, znodes::encode_cluster_id(id.str()), CreateMode::persistent,
-                 [&session, &random, id, path, d = std::move(done)](ZkOutcome outcome, const std::string&) mutable {
-                   switch (outcome) {
-                     case ZkOutcome::ok: return d(id.str());
-                     case ZkOutcome::no_node:
-                       return ensure_path(session, parent_of(path), [&session, &random, d2 = std::move(d)](Status status) mutable {
-                         if (!status.ok()) return d2(status.error());
-                         create_cluster_id(session, random, std::move(d2));
-                       });
-                     // Another broker was faster, or this one was and did not hear of it.
-                     case ZkOutcome::node_exists:
-                     case ZkOutcome::connection_loss: return obtain_cluster_id(session, random, std::move(d));
-                     default: return d(zookeeper_error("create", path, outcome));
-                   }
-                 });
+  return id.str();
 }
 
 // Uses the version of a znode as a counter. A write whose response was lost only leaves a gap.
-void next_version(ZookeeperSession& session, const std::string& path, Function<void(Result<int32_t>)> done) {
-  session.set(path, "", kAnyVersion, [&session, path, d = std::move(done)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
-    switch (outcome) {
-      case ZkOutcome::ok: return d(stat.version);
-      case ZkOutcome::connection_loss: return next_version(session, path, std::move(d));
-      case ZkOutcome::no_node:
-        return ensure_path(session, path, [&session, path, d2 = std::move(d)](Status status) mutable {
-          if (!status.ok()) return d2(status.error());
-          next_version(session, path, std::move(d2));
-        });
-      default: return d(zookeeper_error("write", path, outcome));
-    }
-  });
+Async<Result<int32_t>> next_version(AsyncSession zk, std::string path) {
+  while (true) {
+    const auto [outcome, stat] = co_await zk.set(path, "");
+    if (outcome == ZkOutcome::ok) co_return stat.version;
+    if (outcome == ZkOutcome::connection_loss) continue;
+    if (outcome != ZkOutcome::no_node) co_return zookeeper_error("write", path, outcome);
+    const Status created = co_await async_call(zk.loop, &ensure_path, zk.session, path);
+    if (!created) co_return created.error();
+  }
 }
 
 }  // namespace
 
-void obtain_cluster_id(ZookeeperSession& session, Random& random, Function<void(Result<std::string>)> done) {
+Async<Result<std::string>> obtain_cluster_id(AsyncSession zk, Random& random) {
   const std::string path(znodes::kClusterId);
-  session.get(path, Watch::no, [&session, &random, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat&) mutable {
-    if (outcome == ZkOutcome::no_node) return create_cluster_id(session, random, std::move(d));
-    if (outcome != ZkOutcome::ok) return d(zookeeper_error("read", path, outcome));
-    d(znodes::parse_cluster_id(data.value_or("")));
-  });
+  while (true) {
+    const Result<ZnodeData> stored = co_await zk.read(path);
+    if (!stored) co_return stored.error();
+    if (*stored) co_return znodes::parse_cluster_id(**stored);
+    const std::string id = draw_cluster_id(random);
+    const ZkOutcome outcome = co_await zk.create(path, znodes::encode_cluster_id(id));
+    if (outcome == ZkOutcome::ok) co_return id;
+    // Another broker was faster, or this one was and did not hear of it.
+    if (outcome == ZkOutcome::node_exists || outcome == ZkOutcome::connection_loss) continue;
+    if (outcome != ZkOutcome::no_node) co_return zookeeper_error("create", path, outcome);
+    const Status created = co_await async_call(zk.loop, &ensure_path, zk.session, parent_of(path));
+    if (!created) co_return created.error();
+  }
 }
 
-void generate_broker_id(ZookeeperSession& session, int32_t reserved_broker_id_max, Function<void(Result<BrokerId>)> done) {
-  next_version(session, std::string(znodes::kBrokerSequence), [reserved_broker_id_max, d = std::move(done)](Result<int32_t> version) mutable {
-    if (!version) return d(version.error());
-    d(BrokerId(*version + reserved_broker_id_max));
-  });
+Async<Result<BrokerId>> generate_broker_id(AsyncSession zk, int32_t reserved_broker_id_max) {
+  const Result<int32_t> version = co_await next_version(zk, std::string(znodes::kBrokerSequence));
+  if (!version) co_return version.error();
+  co_return BrokerId(*version + reserved_broker_id_max);
 }
 
-void count_broker_start(ZookeeperSession& session, BrokerId broker, Function<void(Result<int32_t>)> done) {
-  next_version(session, "/cluster/quokka_starts/" + std::to_string(broker.value), std::move(done));
+Async<Result<int32_t>> count_broker_start(AsyncSession zk, BrokerId broker) {
+  return next_version(zk, "/cluster/quokka_starts/" + std::to_string(broker.value));
 }
 
 }  // namespace quokka

@@ -14,7 +14,8 @@ class OlderCluster : public testing::Test {
 
   Result<VersionEvidence> evidence() {
     std::optional<Result<VersionEvidence>> found;
-    read_version_evidence(session_, [&](Result<VersionEvidence> read) { found = std::move(read); });
+    spawn(scope_, read_version_evidence({session_, loop_}),
+          [&](Result<VersionEvidence> read) { found = std::move(read); });
     loop_.run_ready();
     return found.value();
   }
@@ -22,6 +23,7 @@ class OlderCluster : public testing::Test {
   ManualLoop loop_;
   FakeZookeeper server_{loop_};
   FakeSession session_{server_, loop_};
+  Scope scope_{loop_};
 };
 
 TEST_F(OlderCluster, EachReleaseLeavesItsTraces) {
@@ -61,7 +63,8 @@ TEST_F(OlderCluster, TheVersionIsStoredAlsoIfAResponseIsLost) {
         znodes::ClusterVersion{"3.0-IV1", false, "3.9-IV0"}}) {
     bool is_stored = false;
     session_.lose_writes(1, true);
-    store_cluster_version(session_, version, [&](const Status& done) { is_stored = done.ok(); });
+    spawn(scope_, store_cluster_version({session_, loop_}, version),
+          [&](const Status& done) { is_stored = done.ok(); });
     loop_.advance(Duration::seconds(1));
     EXPECT_TRUE(is_stored);
     EXPECT_EQ(evidence()->stored, version);

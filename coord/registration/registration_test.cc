@@ -32,6 +32,7 @@ class RegistrationTest : public ::testing::Test {
   FakeZookeeper server{loop};
   FakeSession zk{server, loop, 6000};
   CountingRandom random;
+  Scope scope{loop};
 };
 
 using ClusterSetup = RegistrationTest;
@@ -78,13 +79,13 @@ TEST_F(ClusterSetup, AnExpiredSessionIsTold) {
 
 TEST_F(ClusterSetup, TheFirstBrokerMakesTheClusterId) {
   std::optional<Result<std::string>> id;
-  obtain_cluster_id(zk, random, [&](Result<std::string> result) { id = std::move(result); });
+  spawn(scope, obtain_cluster_id({zk, loop}, random), [&](Result<std::string> result) { id = std::move(result); });
   loop.run_ready();
   ASSERT_TRUE(id && id->ok());
   EXPECT_EQ(id->value().size(), 22u);
   EXPECT_EQ(server.data("/cluster/id"), "{\"version\":\"1\",\"id\":\"" + id->value() + "\"}");
   std::optional<Result<std::string>> again;
-  obtain_cluster_id(zk, random, [&](Result<std::string> result) { again = std::move(result); });
+  spawn(scope, obtain_cluster_id({zk, loop}, random), [&](Result<std::string> result) { again = std::move(result); });
   loop.run_ready();
   EXPECT_EQ(again->value(), id->value());
 }
@@ -94,7 +95,7 @@ class ClusterAdmission : public RegistrationTest {
   // What the answer says; empty if the broker may join.
   std::string answer() {
     std::optional<Status> done;
-    ask_admission(zk, [&](Status status) { done = std::move(status); });
+    spawn(scope, ask_admission({zk, loop}), [&](Status status) { done = std::move(status); });
     loop.run_ready();
     if (!done) return "no answer";
     return done->ok() ? "" : done->error().message;
@@ -135,8 +136,8 @@ TEST_F(ClusterSetup, TwoBrokersAgreeOnTheClusterId) {
   loop.run_ready();
   std::optional<Result<std::string>> a;
   std::optional<Result<std::string>> b;
-  obtain_cluster_id(zk, random, [&](Result<std::string> result) { a = std::move(result); });
-  obtain_cluster_id(other, random, [&](Result<std::string> result) { b = std::move(result); });
+  spawn(scope, obtain_cluster_id({zk, loop}, random), [&](Result<std::string> result) { a = std::move(result); });
+  spawn(scope, obtain_cluster_id({other, loop}, random), [&](Result<std::string> result) { b = std::move(result); });
   loop.run_ready();
   EXPECT_EQ(a->value(), b->value());
 }
@@ -145,7 +146,7 @@ TEST_F(ClusterSetup, TheClusterIdSurvivesALostAnswer) {
   server.put("/cluster", std::nullopt);
   zk.lose_writes(1, true);
   std::optional<Result<std::string>> id;
-  obtain_cluster_id(zk, random, [&](Result<std::string> result) { id = std::move(result); });
+  spawn(scope, obtain_cluster_id({zk, loop}, random), [&](Result<std::string> result) { id = std::move(result); });
   loop.run_ready();
   ASSERT_TRUE(id && id->ok());
   EXPECT_EQ(server.data("/cluster/id"), "{\"version\":\"1\",\"id\":\"" + id->value() + "\"}");
@@ -154,7 +155,7 @@ TEST_F(ClusterSetup, TheClusterIdSurvivesALostAnswer) {
 TEST_F(ClusterSetup, BrokerIdsAreDrawnAboveTheReserved) {
   std::vector<int32_t> ids;
   for (int i = 0; i < 2; ++i) {
-    generate_broker_id(zk, 1000, [&](Result<BrokerId> id) { ids.push_back(id.value().value); });
+    spawn(scope, generate_broker_id({zk, loop}, 1000), [&](Result<BrokerId> id) { ids.push_back(id.value().value); });
     loop.run_ready();
   }
   EXPECT_EQ(ids, (std::vector<int32_t>{1001, 1002}));
@@ -164,7 +165,7 @@ TEST_F(ClusterSetup, BrokerIdsAreDrawnAboveTheReserved) {
 TEST_F(ClusterSetup, EachBrokerCountsItsOwnStarts) {
   std::vector<int32_t> counts;
   for (const int32_t id : {1, 1, 2}) {
-    count_broker_start(zk, BrokerId(id), [&](Result<int32_t> count) { counts.push_back(count.value()); });
+    spawn(scope, count_broker_start({zk, loop}, BrokerId(id)), [&](Result<int32_t> count) { counts.push_back(count.value()); });
     loop.run_ready();
   }
   EXPECT_EQ(counts, (std::vector<int32_t>{1, 2, 1}));
@@ -183,7 +184,7 @@ TEST_F(RegistrationTest, SoleReplicasAreInSyncWithoutAnotherBrokerThatRuns) {
   put_state(3, "1");  // 4 has no state yet
   const auto sole = [&] {
     std::optional<Result<std::vector<TopicPartition>>> found;
-    find_sole_replicas(zk, BrokerId(1), [&](Result<std::vector<TopicPartition>> result) { found = std::move(result); });
+    spawn(scope, find_sole_replicas({zk, loop}, BrokerId(1)), [&](Result<std::vector<TopicPartition>> result) { found = std::move(result); });
     loop.run_ready();
     return found->value();
   };
@@ -203,7 +204,7 @@ class BrokerRegistrationTest : public RegistrationTest {
   }
   // As a broker starts.
   void start() {
-    await_free_broker_id(zk, loop, BrokerId(1), [&](Status status) {
+    spawn(scope, await_free_broker_id({zk, loop}, BrokerId(1)), [&](Status status) {
       if (!status)
         started = status.error();
       else

@@ -1,7 +1,6 @@
 #include "coord/registration/sole_replicas.h"
 
 #include <algorithm>
-#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -13,48 +12,39 @@
 namespace quokka {
 namespace {
 
-struct Search {
-  BrokerId broker;
-  Function<void(Result<std::vector<TopicPartition>>)> done;
-  std::shared_ptr<ClusterReader> reader;
-  std::set<BrokerId> others;  // that are registered
-};
-using SearchPtr = std::shared_ptr<Search>;
+Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader& reader, BrokerId broker) {
+  const auto live = co_await async_call<ClusterReader::Brokers>(loop, &ClusterReader::brokers, reader);
+  std::set<BrokerId> others;
+  for (const LiveBroker& each : live.found) others.insert(each.view.id);
+  for (const auto& [id, epoch] : live.unreadable) others.insert(id);
+  others.erase(broker);
 
-void judge(const SearchPtr& search, const ClusterReader::States& found) {
-  std::vector<TopicPartition> sole;
-  for (const auto& [partition, state] : found.states) {
-    const bool has_other = std::any_of(state.isr.begin(), state.isr.end(), [&](BrokerId id) { return search->others.contains(id); });
-    if (contains(state.isr, search->broker) && !has_other) sole.push_back(partition);
-  }
-  search->done(std::move(sole));
-}
-
-void read_states(const SearchPtr& search, const std::vector<TopicAssignment>& topics) {
+  auto names = co_await async_call<std::vector<std::string>>(loop, &ClusterReader::children, reader, std::string(znodes::kTopics));
+  const auto topics = co_await async_call<std::vector<TopicAssignment>>(loop, &ClusterReader::topics, reader, std::move(names));
   std::vector<TopicPartition> assigned;
   for (const TopicAssignment& topic : topics)
     for (const auto& [index, assignment] : topic.partitions)
-      if (contains(assignment.replicas, search->broker)) assigned.push_back({topic.name, index});
-  search->reader->states(std::move(assigned), Watch::no, [search](const ClusterReader::States& found) { judge(search, found); });
+      if (contains(assignment.replicas, broker)) assigned.push_back({topic.name, index});
+
+  const auto found = co_await async_call<ClusterReader::States>(loop, &ClusterReader::states, reader, std::move(assigned), Watch::no);
+  std::vector<TopicPartition> sole;
+  for (const auto& [partition, state] : found.states) {
+    const bool has_other = std::ranges::any_of(state.isr, [&](BrokerId id) { return others.contains(id); });
+    if (contains(state.isr, broker) && !has_other) sole.push_back(partition);
+  }
+  co_return sole;
 }
 
 }  // namespace
 
-void find_sole_replicas(ZookeeperSession& session, BrokerId broker, Function<void(Result<std::vector<TopicPartition>>)> done) {
-  const auto search = std::make_shared<Search>();
-  search->broker = broker;
-  search->done = std::move(done);
-  search->reader = ClusterReader::make(session, [weak = std::weak_ptr(search)](ZkOutcome outcome, const std::string& path) {
-    if (const SearchPtr failed = weak.lock()) failed->done(zookeeper_error("read", path, outcome));
+Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker) {
+  // A reader that has failed completes no read, so its failure has to end the search.
+  Awaited<Result<std::vector<TopicPartition>>> result(zk.loop);
+  const auto reader = ClusterReader::make(zk.session, [fail = result.callback()](ZkOutcome outcome, const std::string& path) {
+    fail(zookeeper_error("read", path, outcome));
   });
-  search->reader->brokers([search](const ClusterReader::Brokers& live) {
-    for (const LiveBroker& each : live.found) search->others.insert(each.view.id);
-    for (const auto& [id, epoch] : live.unreadable) search->others.insert(id);
-    search->others.erase(search->broker);
-    search->reader->children(std::string(znodes::kTopics), [search](std::vector<std::string> names) {
-      search->reader->topics(std::move(names), [search](const std::vector<TopicAssignment>& topics) { read_states(search, topics); });
-    });
-  });
+  spawn(result.scope(), read_sole_replicas(zk.loop, *reader, broker), result.callback());
+  co_return co_await result;
 }
 
 }  // namespace quokka

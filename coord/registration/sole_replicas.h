@@ -3,15 +3,14 @@
 
 #include <vector>
 
-#include "coord/session/zookeeper_session.h"
-#include "protocol/base/function.h"
+#include "coord/session/async_session.h"
 #include "protocol/base/ids.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
 
 // The partitions of which the broker is an in-sync replica, and no registered broker is another one. If the broker came with an empty log, it could be elected,
-// and the other replicas would truncate theirs to that. Reads the state of every partition assigned to the broker. `done` runs on the session's loop.
-void find_sole_replicas(ZookeeperSession& session, BrokerId broker, Function<void(Result<std::vector<TopicPartition>>)> done);
+// and the other replicas would truncate theirs to that. Reads the state of every partition assigned to the broker.
+Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker);
 
 }  // namespace quokka

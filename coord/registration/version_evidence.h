@@ -1,5 +1,4 @@
 // Reads what ZooKeeper knows about the protocol version of a cluster, and stores that version.
-// The functions return at once, and `done` runs on the session's loop.
 #pragma once
 
 #include <map>
@@ -7,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "coord/session/zookeeper_session.h"
+#include "coord/session/async_session.h"
 #include "coord/znodes/broker.h"
 #include "coord/znodes/cluster_version.h"
 #include "protocol/base/result.h"
@@ -31,13 +30,11 @@ struct VersionEvidence {
   KafkaBrokers kafka_brokers;  // registered, and not marked as Quokka's
 };
 
-void read_version_evidence(ZookeeperSession& session, Function<void(Result<VersionEvidence>)> done);
+Async<Result<VersionEvidence>> read_version_evidence(AsyncSession zk);
 
 // Reads the registrations of these brokers, and leaves out Quokka's and those that are gone.
-void read_kafka_brokers(ZookeeperSession& session, std::vector<BrokerId> ids,
-                        Function<void(Result<KafkaBrokers>)> done);
+Async<Result<KafkaBrokers>> read_kafka_brokers(AsyncSession zk, std::vector<BrokerId> ids);
 
-void store_cluster_version(ZookeeperSession& session, const znodes::ClusterVersion& version,
-                           Function<void(Status)> done);
+Async<Status> store_cluster_version(AsyncSession zk, znodes::ClusterVersion version);
 
 }  // namespace quokka

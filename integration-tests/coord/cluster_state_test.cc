@@ -47,15 +47,16 @@ class ClusterState : public ::testing::Test {
   }
 
   RealSessions sessions;
+  Scope scope{sessions.loop};
 };
 
 TEST_F(ClusterState, ABrokerRegistersAndRegistersAgain) {
   ZookeeperClient& zk = connect_below_new_chroot();
   SystemRandom random;
   std::optional<Result<std::string>> id;
-  obtain_cluster_id(zk, random, [&](Result<std::string> result) { id = std::move(result); });
+  spawn(scope, obtain_cluster_id({zk, sessions.loop}, random), [&](Result<std::string> result) { id = std::move(result); });
   std::optional<Result<BrokerId>> broker;
-  generate_broker_id(zk, 1000, [&](Result<BrokerId> result) { broker = std::move(result); });
+  spawn(scope, generate_broker_id({zk, sessions.loop}, 1000), [&](Result<BrokerId> result) { broker = std::move(result); });
   ASSERT_TRUE(sessions.run_until([&] { return id && broker; }));
   EXPECT_EQ(id->value().size(), 22u);
   EXPECT_EQ(broker->value(), BrokerId(1001));

@@ -2,7 +2,6 @@
 // coordinates.
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "broker/group/group_values.h"
@@ -24,24 +23,20 @@ class GroupDiagnosis final : public Subsystem {
   void find_problems(const Question& question, Function<void(Problems)> done) override;
 
  private:
-  using Found = std::shared_ptr<Problems>;
-
-  void add_groups(const Question& question, const Found& found,
-                  const std::shared_ptr<Gathering>& gathering);
-  void add_loading_group(const std::string& group, const Found& found, Gathering& gathering);
-  void add_group(const GroupOverview& group, bool is_asked, const Found& found,
-                 const std::shared_ptr<Gathering>& gathering);
+  Async<Problems> explain_groups(Question question);
+  Async<Problems> explain_loading_group(std::string group);
+  Async<Problems> explain_group(GroupOverview group, bool is_asked);
   void add_readers(const GroupDescription& description, GroupReading& reading) const;
   void add_readers(const ConsumerGroupDescription& description, GroupReading& reading) const;
   void add_reader(const std::string& member, const AssignedPartitions& assigned,
                   GroupReading& reading) const;
-  // Adds the findings about the group's lag on the partitions that `reading` assigns to members.
-  void add_lag(GroupReading reading, const Found& found,
-               const std::shared_ptr<Gathering>& gathering);
+  // Explains the group's lag on the partitions that `reading` assigns to members.
+  Async<Problems> measure_lag(GroupReading reading);
 
   NodeContext& context_;
   GroupCoordinator& groups_;
   const UnreadRecords::Ports& lookups_;
+  Scope scope_{context_.loop()};
 };
 
 }  // namespace quokka

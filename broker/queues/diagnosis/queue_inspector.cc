@@ -8,7 +8,6 @@
 #include "broker/config/kafka4_features.h"
 #include "broker/journal/coordinator_partition.h"
 #include "broker/queues/state/share_coordinator.h"
-#include "broker/subsystem/problem_gathering.h"
 #include "coord/causes/problem_messages.h"
 #include "protocol/base/topic_name.h"
 
@@ -123,21 +122,24 @@ void QueueInspector::explain(const Question& question, const Problems& found,
   Problems of_gate = explain_gate(question, found);
   if (!question.group || std::ranges::none_of(found, is_share_group_description))
     return done(std::move(of_gate));
-  const ProblemGathering all(context_.loop(), std::move(done));
-  *all.found = std::move(of_gate);
-  insight_.lags().group(*question.group, [this, report = all.expect()](const MeasuredGroup* group,
-                                                                       const std::string&) mutable {
-    if (group == nullptr || !group->snapshot.share) return report({});
-    figures(*group, [this, measured = *group,
-                     report = std::move(report)](const ShareFiguresByPartition& reported) mutable {
-      QueueFacts facts =
-          queue_facts(measured, reported, *context_.view().get(), insight_.min_insync_replicas());
-      facts.state_replication_factor = static_cast<size_t>(
-          context_.configuration().get()->config.share_coordinator_state_topic_replication_factor);
-      report(explain_queue(facts));
-    });
+  spawn(scope_, explain_group(*question.group, std::move(of_gate)), std::move(done));
+}
+
+Async<Problems> QueueInspector::explain_group(std::string name, Problems found) {
+  Awaited<std::optional<MeasuredGroup>> lookup(context_.loop());
+  insight_.lags().group(name, [take = lookup.callback()](const MeasuredGroup* group, const auto&) {
+    group != nullptr ? take(*group) : take();
   });
-  all.gathering->all_are_asked();
+  const std::optional<MeasuredGroup> measured = co_await lookup;
+  if (!measured || !measured->snapshot.share) co_return found;
+  const auto reported = co_await async_call<ShareFiguresByPartition>(
+      context_.loop(), &QueueInspector::figures, *this, *measured);
+  QueueFacts facts =
+      queue_facts(*measured, reported, *context_.view().get(), insight_.min_insync_replicas());
+  facts.state_replication_factor = static_cast<size_t>(
+      context_.configuration().get()->config.share_coordinator_state_topic_replication_factor);
+  std::ranges::move(explain_queue(facts), std::back_inserter(found));
+  co_return found;
 }
 
 Problems QueueInspector::explain_gate(const Question& question, const Problems& found) const {

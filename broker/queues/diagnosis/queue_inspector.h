@@ -27,11 +27,14 @@ class QueueInspector {
   void explain(const Question& question, const Problems& found, Function<void(Problems)> done);
 
  private:
+  // Returns `found` with the problems of the group appended.
+  Async<Problems> explain_group(std::string name, Problems found);
   // Returns a problem if share groups are not offered and that matters to the question.
   Problems explain_gate(const Question& question, const Problems& found) const;
 
   NodeContext& context_;
   Insight& insight_;
+  Scope scope_{context_.loop()};
 };
 
 }  // namespace quokka

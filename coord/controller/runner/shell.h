@@ -22,6 +22,7 @@
 #include "coord/session/zookeeper_session.h"
 #include "coord/state_change/state_change_log.h"
 #include "coord/znodes/known_brokers.h"
+#include "protocol/base/async.h"
 #include "protocol/base/scope.h"
 
 namespace quokka {
@@ -124,14 +125,13 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void audit();
 
   // ---- The first reading of an elected controller (shell_reading.cc)
-  struct Reading;
-  void set_up_feature();
-  void read_everything();
-  void read_topics_and_states(std::shared_ptr<Reading> reading);
-  void read_states(std::shared_ptr<Reading> reading);
+  void begin_reading();
+  // term_ owns these coroutines, so they must not resign. A failed read of reader_ never completes, and the end of the term cancels them.
+  Async<ZkOutcome> set_up_feature();
+  Async<ControllerElected> read_everything();
+  Async<ClusterReader::States> read_states(const ControllerElected& elected);
   bool has_seen_replicas_start(const LeaderAndIsr& state, const std::vector<LiveBroker>& live) const;
-  void read_unconfirmed_states(std::shared_ptr<Reading> reading, std::vector<TopicPartition> partitions);
-  void begin_core(std::shared_ptr<Reading> reading);
+  void begin_core(ControllerElected elected);
   // Adds what the core may choose from for topics without id.
   void offer_ids(std::vector<TopicAssignment>& topics);
   void add_unhandled_restarts(ControllerElected& elected) const;

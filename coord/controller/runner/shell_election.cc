@@ -255,7 +255,7 @@ void ControllerRunner::Shell::elected(ControllerEpoch epoch, int32_t epoch_versi
   reader_ = ClusterReader::make(ports_.session, in_term([](Shell& self, ZkOutcome outcome, std::string path) {
                                   self.give_up(path + " cannot be read", outcome);
                                 }));
-  set_up_feature();
+  begin_reading();
 }
 
 void ControllerRunner::Shell::raise_epoch(ControllerEpoch known) {

@@ -1,7 +1,9 @@
 // What a new controller reads before it decides anything, and sets up on the way.
 #include <algorithm>
+#include <functional>
 
 #include "coord/controller/runner/shell.h"
+#include "coord/session/async_session.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
@@ -10,117 +12,108 @@
 
 namespace quokka {
 
-struct ControllerRunner::Shell::Reading {
-  ControllerElected elected;
-  std::set<std::string> topic_names;
-  bool preferred_exists = false;
-  ZnodeData known_brokers;
-};
+// Watches only set marks_ until the core exists, so it does not matter if one overtakes a response.
+void ControllerRunner::Shell::begin_reading() {
+  spawn(term_, set_up_feature(), in_term([](Shell& self, ZkOutcome outcome) {
+          if (outcome != ZkOutcome::ok) return self.give_up(std::string(znodes::kFeature) + " cannot be read", outcome);
+          spawn(self.term_, self.read_everything(), self.in_term(std::mem_fn(&Shell::begin_core)));
+        }));
+}
 
 // The finalized features of a ZooKeeper cluster are none, but brokers and tools read the znode's version and status.
-void ControllerRunner::Shell::set_up_feature() {
+// Only a failed read is an error.
+Async<ZkOutcome> ControllerRunner::Shell::set_up_feature() {
+  const AsyncSession zk{ports_.session, ports_.loop};
   const std::string path(znodes::kFeature);
-  ports_.session.get(path, Watch::no, in_term([path](Shell& self, ZkOutcome outcome, ZnodeData data, const ZnodeStat&) {
-                       auto go_on = [](Shell& again, ZkOutcome written) {
-                         if (written == ZkOutcome::connection_loss) return again.set_up_feature();  // it may be there or not
-                         again.read_everything();
-                       };
-                       znodes::Feature wanted = self.config_.feature;
-                       if (outcome == ZkOutcome::no_node) {
-                         return self.ports_.session.create(
-                             path, znodes::encode(wanted), CreateMode::persistent,
-                             self.in_term([go_on](Shell& again, ZkOutcome made, const std::string&) { go_on(again, made); }));
-                       }
-                       if (outcome != ZkOutcome::ok) return self.give_up(path + " cannot be read", outcome);
-                       // Kafka's zookeeper-security-migration.sh creates an empty /feature.
-                       auto parsed = data.value_or("").empty() ? Result<znodes::Feature>(znodes::Feature{0, 1, {}}) : znodes::parse_feature(*data);
-                       if (parsed && (parsed->version != wanted.version || parsed->status != wanted.status)) {
-                         if (parsed->status == wanted.status) wanted.features = parsed->features;
-                         return self.ports_.session.set(path, znodes::encode(wanted), kAnyVersion,
-                                                        self.in_term([go_on](Shell& again, ZkOutcome set, const ZnodeStat&) { go_on(again, set); }));
-                       }
-                       if (!parsed) log_error("Leaving znode /feature as it is, because it cannot be parsed: {}", parsed.error().message);
-                       self.read_everything();
-                     }));
+  ZkOutcome written = ZkOutcome::connection_loss;
+  while (written == ZkOutcome::connection_loss) {
+    const AsyncSession::Znode stored = co_await zk.get(path);
+    znodes::Feature wanted = config_.feature;
+    if (stored.outcome == ZkOutcome::no_node) {
+      written = co_await zk.create(path, znodes::encode(wanted));
+      continue;
+    }
+    if (stored.outcome != ZkOutcome::ok) co_return stored.outcome;
+    // Kafka's zookeeper-security-migration.sh creates an empty /feature.
+    auto parsed = stored.data.value_or("").empty() ? Result<znodes::Feature>(znodes::Feature{0, 1, {}}) : znodes::parse_feature(*stored.data);
+    if (!parsed) log_error("Leaving znode /feature as it is, because it cannot be parsed: {}", parsed.error().message);
+    if (!parsed || (parsed->version == wanted.version && parsed->status == wanted.status)) break;
+    if (parsed->status == wanted.status) wanted.features = parsed->features;
+    const auto response = co_await zk.set(path, znodes::encode(wanted));
+    written = response.first;
+  }
+  co_return ZkOutcome::ok;
 }
 
-void ControllerRunner::Shell::read_everything() {
-  auto reading = std::make_shared<Reading>();
-  reading->elected.controller_epoch = epoch_;
-  reading->elected.own_controllers_since = znodes::extend_controller_run(controller_run_.value_or(""), epoch_).first;
-  // Requests for elections and deletions are read before the topics they name: what they name is then among the topics read.
-  reader_->preferred_election(in_term([reading](Shell&, bool exists, std::vector<TopicPartition> partitions) {
-    reading->preferred_exists = exists;
-    reading->elected.preferred_election = std::move(partitions);
-  }));
-  reader_->reassignments(
-      in_term([reading](Shell&, std::map<TopicPartition, Replicas> partitions) { reading->elected.reassignments = std::move(partitions); }));
-  reader_->children(std::string(znodes::kLogDirEventNotification), in_term([](Shell& self, std::vector<std::string> names) {
-                      self.remove_notifications(znodes::kLogDirEventNotification, names);
-                    }));
-  reader_->children(std::string(znodes::kIsrChangeNotification), in_term([](Shell& self, std::vector<std::string> names) {
-                      self.remove_notifications(znodes::kIsrChangeNotification, names);
-                    }));
-  reader_->children(std::string(znodes::kDeleteTopics),
-                    in_term([reading](Shell&, std::vector<std::string> names) { reading->elected.deletions.insert(names.begin(), names.end()); }));
+Async<ControllerElected> ControllerRunner::Shell::read_everything() {
+  using Names = std::vector<std::string>;
+  Loop& loop = ports_.loop;
+  ControllerElected elected;
+  elected.controller_epoch = epoch_;
+  elected.own_controllers_since = znodes::extend_controller_run(controller_run_.value_or(""), epoch_).first;
   // These reads run side by side, because some of them take more than one round trip.
-  auto read_on = [reading, pending = std::make_shared<int>(5)](Shell& self) {
-    if (--*pending == 0) self.read_topics_and_states(reading);
-  };
+  const auto preferred = async_call<std::pair<bool, std::vector<TopicPartition>>>(loop, &ClusterReader::preferred_election, *reader_);
+  const auto reassignments = async_call<std::map<TopicPartition, Replicas>>(loop, &ClusterReader::reassignments, *reader_);
+  for (const std::string_view parent : {znodes::kLogDirEventNotification, znodes::kIsrChangeNotification})
+    reader_->children(std::string(parent), in_term([parent](Shell& self, const Names& found) { self.remove_notifications(parent, found); }));
+  const auto deletions = async_call<Names>(loop, &ClusterReader::children, *reader_, std::string(znodes::kDeleteTopics));
   // The first stamp covers the states that earlier controllers have written, but not sent.
-  raise_term_stamp(in_term(read_on));
-  reader_->data(std::string(znodes::kKnownBrokers), in_term([reading, read_on](Shell& self, ZnodeData data) {
-                  reading->known_brokers = std::move(data);
-                  read_on(self);
-                }));
-  reader_->data(std::string(znodes::kGeneration), in_term([reading, read_on](Shell& self, const ZnodeData& data) {
-                  const auto generation = znodes::parse_generation(data.value_or(""));
-                  if (!generation) log_error("The controller assumes an unconfirmed restore of ZooKeeper: {}", generation.error().message);
-                  reading->elected.generation = generation ? *generation : znodes::Generation{.members = {}, .reported = {}, .is_confirmed = false};
-                  read_on(self);
-                }));
-  reader_->removal_records(in_term([reading, read_on](Shell& self, RecordedRemovals removals) {
-    reading->elected.removals = std::move(removals);
-    read_on(self);
-  }));
-  reader_->brokers(in_term([reading, read_on](Shell& self, ClusterReader::Brokers brokers) {
-    reading->elected.brokers = std::move(brokers.found);
-    read_on(self);
-  }));
-}
+  const auto stamp = async_call<bool>(loop, &Shell::raise_term_stamp, *this);
+  const auto known_brokers = async_call<ZnodeData>(loop, &ClusterReader::data, *reader_, std::string(znodes::kKnownBrokers));
+  const auto stored_generation = async_call<ZnodeData>(loop, &ClusterReader::data, *reader_, std::string(znodes::kGeneration));
+  const auto removals = async_call<RecordedRemovals>(loop, &ClusterReader::removal_records, *reader_);
+  auto brokers = co_await async_call<ClusterReader::Brokers>(loop, &ClusterReader::brokers, *reader_);
+  elected.brokers = std::move(brokers.found);
+  elected.removals = co_await removals;
+  const ZnodeData broker_record = co_await known_brokers;
+  const ZnodeData generation_text = co_await stored_generation;
+  const auto generation = znodes::parse_generation(generation_text.value_or(""));
+  if (!generation) log_error("The controller assumes an unconfirmed restore of ZooKeeper: {}", generation.error().message);
+  elected.generation = generation ? *generation : znodes::Generation{.members = {}, .reported = {}, .is_confirmed = false};
+  co_await stamp;
 
-void ControllerRunner::Shell::read_topics_and_states(std::shared_ptr<Reading> reading) {
-  reader_->children(std::string(znodes::kTopics), in_term([reading](Shell& self, std::vector<std::string> names) {
-                      reading->topic_names.insert(names.begin(), names.end());
-                      self.reader_->topics(std::move(names), self.in_term([reading](Shell& again, std::vector<TopicAssignment> topics) {
-                        reading->elected.topics = std::move(topics);
-                        again.offer_ids(reading->elected.topics);
-                        again.read_states(reading);
-                      }));
-                    }));
+  // Requests for elections and deletions are read before the topics they name: what they name is then among the topics read.
+  auto election = co_await preferred;
+  elected.preferred_election = std::move(election.second);
+  elected.reassignments = co_await reassignments;
+  const Names deleted = co_await deletions;
+  elected.deletions.insert(deleted.begin(), deleted.end());
+  const Names names = co_await async_call<Names>(loop, &ClusterReader::children, *reader_, std::string(znodes::kTopics));
+  elected.topics = co_await async_call<std::vector<TopicAssignment>>(loop, &ClusterReader::topics, *reader_, names);
+  offer_ids(elected.topics);
+
+  ClusterReader::States found = co_await read_states(elected);
+  elected.states = std::move(found.states);
+  elected.in_sync_since = std::move(found.in_sync_since);
+  add_unhandled_restarts(elected);
+  add_unrecorded_restarts(elected, broker_record);
+  elected.unreadable = std::move(found.unreadable);
+  add_what_metadata_has(elected, {names.begin(), names.end()});
+  co_return elected;
 }
 
 // What the last controller told this broker is compared with ZooKeeper, and only the rest is read.
-void ControllerRunner::Shell::read_states(std::shared_ptr<Reading> reading) {
+Async<ClusterReader::States> ControllerRunner::Shell::read_states(const ControllerElected& elected) {
   std::map<TopicPartition, LeaderAndIsr> told;
   std::vector<TopicPartition> unknown;
-  for (const TopicAssignment& topic : reading->elected.topics)
+  for (const TopicAssignment& topic : elected.topics)
     for (const auto& [index, assignment] : topic.partitions) {
       const TopicPartition tp{topic.name, index};
       auto state = remembered_state(topic.id, tp);
       // After a restore, a znode can have the remembered version and another content.
-      if (state && reading->elected.generation.is_confirmed && !state->eligibility.is_restored &&
-          has_seen_replicas_start(*state, reading->elected.brokers))
+      if (state && elected.generation.is_confirmed && !state->eligibility.is_restored &&
+          has_seen_replicas_start(*state, elected.brokers))
         told.emplace(tp, *std::move(state));
       else
         unknown.push_back(tp);
     }
-  reader_->confirm(std::move(told), in_term([reading, unknown = std::move(unknown)](Shell& self, std::map<TopicPartition, LeaderAndIsr> confirmed,
-                                                                                    std::vector<TopicPartition> others) mutable {
-                     reading->elected.states = std::move(confirmed);
-                     others.insert(others.end(), unknown.begin(), unknown.end());
-                     self.read_unconfirmed_states(reading, std::move(others));
-                   }));
+  auto compared = co_await async_call<std::pair<decltype(told), decltype(unknown)>>(ports_.loop, &ClusterReader::confirm, *reader_, std::move(told));
+  auto& [confirmed, others] = compared;
+  others.insert(others.end(), unknown.begin(), unknown.end());
+  auto found = co_await async_call<ClusterReader::States>(ports_.loop, &ClusterReader::states, *reader_, std::move(others), Watch::no);
+  confirmed.merge(found.states);
+  found.states = std::move(confirmed);
+  co_return found;
 }
 
 // Whether the last controller knew these registrations of the in-sync replicas. Otherwise a broker may have failed and started again since, which
@@ -131,18 +124,6 @@ bool ControllerRunner::Shell::has_seen_replicas_start(const LeaderAndIsr& state,
     const BrokerView* known = view->broker(broker.view.id);
     return !contains(state.isr, broker.view.id) || (known != nullptr && known->registration == broker.epoch);
   });
-}
-
-void ControllerRunner::Shell::read_unconfirmed_states(std::shared_ptr<Reading> reading, std::vector<TopicPartition> partitions) {
-  reader_->states(std::move(partitions), Watch::no, in_term([reading](Shell& self, ClusterReader::States found) {
-                    reading->elected.states.merge(found.states);
-                    reading->elected.in_sync_since = std::move(found.in_sync_since);
-                    self.add_unhandled_restarts(reading->elected);
-                    add_unrecorded_restarts(reading->elected, reading->known_brokers);
-                    reading->elected.unreadable = std::move(found.unreadable);
-                    self.add_what_metadata_has(reading->elected, reading->topic_names);
-                    self.begin_core(reading);
-                  }));
 }
 
 // The last controller may have written a state after a broker registered again, but before it noticed that. The state then looks newer than the restart.
@@ -216,22 +197,22 @@ std::optional<LeaderAndIsr> ControllerRunner::Shell::remembered_state(const Topi
   return state;
 }
 
-void ControllerRunner::Shell::begin_core(std::shared_ptr<Reading> reading) {
+void ControllerRunner::Shell::begin_core(ControllerElected elected) {
   core_ = std::make_unique<ControllerCore>(config_.controller);
   // An earlier controller may have failed before the sessions of a backup expired.
   const bool is_early = ports_.loop.now() - connected_at_ < doubt_duration();
   if (is_early || ports_.view.get()->revision() == view_when_connected_) doubt_registrations();
   deltas_.emplace(ports_.view.get());
-  log_info("The controller of epoch {} has read {} brokers, {} topics and the states of {} partitions", epoch_, reading->elected.brokers.size(),
-           reading->elected.topics.size(), reading->elected.states.size());
-  const znodes::Generation& generation = reading->elected.generation;
+  log_info("The controller of epoch {} has read {} brokers, {} topics and the states of {} partitions", epoch_, elected.brokers.size(),
+           elected.topics.size(), elected.states.size());
+  const znodes::Generation& generation = elected.generation;
   generation_to_apply_ = generation.is_applied ? std::nullopt : std::optional(generation.number);
-  reading->elected.maintenance = maintenance_;
-  reading->elected.retired = retired_;
-  reading->elected.suspicions = suspicions_;
-  reading->elected.now = ports_.loop.now();
-  const std::vector<LiveBroker> brokers = reading->elected.brokers;
-  Effects effects = decide(std::move(reading->elected));
+  elected.maintenance = maintenance_;
+  elected.retired = retired_;
+  elected.suspicions = suspicions_;
+  elected.now = ports_.loop.now();
+  const std::vector<LiveBroker> brokers = elected.brokers;
+  Effects effects = decide(std::move(elected));
   for (const LiveBroker& broker : brokers)
     if (core_->picture().broker(broker.view.id) == nullptr)
       log_info("Broker {} restarted while there was no controller: its replicas leave the in-sync sets until they have caught up", broker.view.id);
