@@ -337,6 +337,26 @@ UNIT = [
     ("T28", "broker/remote", "OldMetadataTest.T28*"),
     ("T29", "broker/remote", "OldMetadataTest.T29*"),
     ("T30", "broker/remote", "OldMetadataTest.T30*"),
+    # Links
+    ("M1 forget", "broker/replica", "ProducerEraTest.M1*"),
+    ("M1 replay", "broker/replica", "ProducerEraTest.M1*"),
+    ("M1 truncation", "broker/replica", "ProducerEraTest.M1*"),
+    ("M1 offline", "coord/controller", "ControllerCore.M1*"),
+    ("M2", "broker/link", "MirrorLogTest.M2*"),
+    ("M3", "broker/link", "MirrorLogTest.M3*"),
+    ("M4 manifest", "broker/link", "TieredMirrorTest.M4*"),
+    ("M4 transactions", "broker/link", "TieredMirrorTest.M4*"),
+    ("M4 uploads", "broker/link", "TieredMirrorTest.M4*"),
+    ("M5", "broker/link", "TieredMirrorTest.M5*"),
+    ("M6", "broker/link", "MirrorLogTest.M6*"),
+    ("M7", "broker/link", "MirrorLogTest.M7*"),
+    ("L17 epoch", "coord/link", "*.L17*"),
+    ("L17 records", "coord/link", "*.L17*"),
+    ("L19", "coord/link", "*.L19*"),
+    ("L20", "coord/link", "*.L20*"),
+    ("L21", "coord/link", "*.L21*"),
+    ("L22 failover", "coord/link", "*.L22*"),
+    ("L22 resume", "coord/link", "*.L22*"),
 ]
 
 # Those that the simulation finds. Several guards of one entry are off at once.

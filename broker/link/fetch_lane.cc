@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "coord/link/source_batches.h"
-#include "protocol/base/guard.h"
 #include "protocol/messages/api_versions.h"
 
 namespace quokka::links {
@@ -169,7 +168,7 @@ void FetchLane::on_response(Result<Answer<FetchResponse>> response, int32_t byte
   const Duration throttle = SourceClient::throttle_of(response->message.throttle_time_ms);
   // Only a response within a session may omit the partitions that are unchanged. A throttled one
   // omits all, and says nothing about them.
-  is_throttled_ = throttle > Duration() && response->message.responses.empty() && guard_on("L18");
+  is_throttled_ = throttle > Duration() && response->message.responses.empty();
   const bool covers_all = has_session_ && !is_throttled_;
   const auto holder = std::make_shared<Answer<FetchResponse>>(*std::move(response));
   has_session_ = session_.on_response(holder->message.session_id);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 
 namespace quokka::links {
@@ -19,7 +18,7 @@ MirrorCursor::History history_of(const Mirror& mirror, const Partition& replica)
   MirrorCursor::History history{.is_adopted = mirror.is_adopted};
   if (mirror.state == MirrorState::reversing)
     history.fork = Offset(index < mirror.fork_offsets.size() ? mirror.fork_offsets[index] : -1);
-  if (index < mirror.source_epochs.size() && guard_on("L17 epoch"))
+  if (index < mirror.source_epochs.size())
     history.source_epoch = LeaderEpoch(mirror.source_epochs[index]);
   if (index < std::min(mirror.past_forks.size(), mirror.past_epochs.size()))
     if (const int32_t last = replica.state().last_epoch.value;

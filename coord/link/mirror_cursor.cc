@@ -153,7 +153,7 @@ void MirrorCursor::on_end_checked() {
   const bool is_equal = window_.common_end == log_.end, has_overlap = source_start_ < log_.end;
   const bool is_refuted =
       rejection_ == Rejection::diverging || (rejection_ == Rejection::unknown_epoch && has_overlap);
-  if (!is_equal && is_refuted) return on_other_records(log_.end + -1);
+  if (!is_equal && is_refuted && guard_on("L17 epoch")) return on_other_records(log_.end + -1);
   // The source would reject the same epoch again.
   if (rejection_ != Rejection::none && (is_equal || !has_overlap))
     source_epoch_ = LeaderEpoch();

@@ -116,7 +116,7 @@ TEST(MirrorCursor, AShorterSourceMayBeAStaleLeader) {
   EXPECT_EQ(cursor.step(), Step::copy);
 }
 
-TEST(MirrorCursor, ADivergingEpochDecidesIfCompactionHasRemovedTheBatch) {
+TEST(MirrorCursor, L17ADivergingEpochDecidesIfCompactionHasRemovedTheBatch) {
   const ModelLog local = ModelLog().add(8, 1);
   ModelLog source = ModelLog().add(7, 1).add(5, 2);
   source.batches.erase(source.batches.begin() + 7);
