@@ -5,6 +5,7 @@
 
 #include "protocol/base/guard.h"
 #include "protocol/base/text_parts.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka {
 
@@ -48,6 +49,12 @@ LeaderEpoch LeaderEpochs::epoch_at(Offset offset) const {
     found = entry.epoch;
   }
   return found;
+}
+
+Offset LeaderEpochs::era_start() const {
+  for (const EpochStart& entry : entries_)
+    if (era_of(entry.epoch) == era_of(latest())) return entry.start;
+  return {};
 }
 
 bool LeaderEpochs::truncate_from_end(Offset end) {

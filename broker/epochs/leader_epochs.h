@@ -45,6 +45,8 @@ class LeaderEpochs {
   LeaderEpoch latest() const { return entries_.empty() ? LeaderEpoch() : entries_.back().epoch; }
   // The epoch of the record at `offset`; -1 if unknown.
   LeaderEpoch epoch_at(Offset offset) const;
+  // The first offset of the latest era (producer_era.h); -1 without entries.
+  Offset era_start() const;
 
   // Forgets entries that begin at or above `end`. Also to be called where the log has nothing to cut (KAFKA-10706).
   bool truncate_from_end(Offset end);

@@ -101,13 +101,15 @@ class MarkersWriting : public std::enable_shared_from_this<MarkersWriting> {
     if (topic == kGroupMetadataTopic) return parts_.groups.write_marker(index, marker.producer_id, marker.producer_epoch, end, guard, std::move(settle));
     const Result<Partition::AppendPermit> permit = partition->permit_append(-1);
     // A mirror has rejected the records of this transaction, and a marker would take the offset of a source record.
-    if (permit.code() == kTopicIsMirror) return settle(ErrorCode::NONE);
-    if (!permit) return settle(permit.code());
+    // A fenced topic returns the same error, but its open transactions must still end.
+    if (permit.code() == kTopicIsMirror && partition->state().is_mirror) return settle(ErrorCode::NONE);
+    if (!permit && permit.code() != kTopicIsMirror) return settle(permit.code());
+    const LeaderEpoch leader_epoch = permit ? permit->leader_epoch : partition->leader_epoch();
     const int64_t now_ms = loop_.wall_now().ms;
     BatchToAppend batch(write_end_transaction_marker(marker.producer_id, marker.producer_epoch, end, now_ms), now_ms);
     const auto once = std::make_shared<MarkerAppend>(std::move(settle));
     const MonoTime give_up = loop_.now() + Duration::millis(parts_.settings->config.request_timeout_ms);
-    Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { once->settle(error); },
+    Partition::Append append{std::move(batch), leader_epoch, AppendOrigin::COORDINATOR, [once](ErrorCode error) { once->settle(error); },
                              {give_up, Partition::AckWhen::committed}, guard};
     AppendQueue::in(call_->append_queue(), loop_).add(partition, std::move(append), once, 0);
   }

@@ -14,10 +14,14 @@
 
 namespace quokka {
 
+// This empty file says that the log has copied a gap for which looks_like_flipped_bit() holds.
+inline constexpr std::string_view kGapsFile = "quokka-gaps";
+bool looks_like_flipped_bit(Offset base, Offset due);
+
 struct BatchSurroundings {
   Offset due;                       // the end of the batch before, or the segment's base
   std::optional<Offset> following;  // the base offset behind it in the segment, or that of the next segment; nullopt: it is the last of the log
-  bool may_have_gaps = false;       // the topic is or was compacted, or the batch is older than the recovery point
+  bool may_have_gaps = false;       // the topic is or was compacted, the log has kGapsFile, or the batch is older than the recovery point
 };
 
 struct BatchPlacement {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "broker/log/batch_place.h"
 #include "broker/log/log_names.h"
 #include "broker/log/producer_batches.h"
 #include "broker/producer/producer_snapshot.h"
 #include "protocol/base/guard.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka {
 
@@ -108,6 +110,8 @@ Result<AppendResult> Log::append_as_follower(Bytes batches, WallTime now) {
                                                        std::to_string(batch->base_offset().value) + ", which is below the log end offset " +
                                                        std::to_string(next.value)};
     }
+    if (batch->base_offset() != next && looks_like_flipped_bit(batch->base_offset(), next))
+      if (auto status = mark_gaps(); !status) return status.error();
     auto rolled = make_room(*batch, batch->base_offset(), batch->last_offset(), now, run);
     if (!rolled) return rolled.error();
     result.rolled = result.rolled || *rolled;
@@ -121,6 +125,28 @@ Result<AppendResult> Log::append_as_follower(Bytes batches, WallTime now) {
   result.last_offset = Offset(next.value - 1);
   result.log_end = log_end();
   return result;
+}
+
+Status Log::mark_gaps() {
+  if (has_marked_gaps_ || !guard_on("M2")) return {};
+  const Status status = files_.while_blocking([this, segments = local_.segments(), synced = local_.recovery_point()]() -> Status {
+    // The fsync of the directory also makes recent rolls durable. In a log with gaps, recovery may
+    // not notice that the segment before such a roll has lost its tail.
+    for (const SegmentPtr& segment : *segments) {
+      if (!segment->sealed() || segment->seal()->next_offset <= synced) continue;
+      const auto rolled = segment->file();
+      if (const Status flushed = rolled ? (*rolled)->sync() : rolled.error(); !flushed) return flushed;
+    }
+    const auto file = files_.disk().open(files_.path_of(kGapsFile), Disk::Open::create);
+    return file ? files_.disk().sync_directory(files_.directory()) : file.error();
+  });
+  has_marked_gaps_ = status.ok();
+  return status ? status : files_.refuse(status.error());
+}
+
+void Log::assign_epoch(LeaderEpoch epoch) {
+  epochs_.lead(epoch, log_end());
+  producers_.enter_era(era_of(epoch), epochs().era_start());
 }
 
 // segment.bytes, segment.ms (or max.compaction.lag.ms) by the timestamps of batches (by the wall clock where they have none), full indexes, and
@@ -187,7 +213,9 @@ Error Log::undo_write(const Error& error) {
 void Log::note_batch(const BatchView& batch, LeaderEpoch behind) {
   local_.active().on_written({batch.base_offset(), batch.last_offset(), static_cast<int32_t>(batch.size()), batch.max_timestamp_ms()},
                      config_->index_interval_bytes);
+  const int32_t era_before = era_of(epochs().latest());
   epochs_.on_batch(batch, behind);
+  if (const int32_t era = era_of(epochs().latest()); era > era_before) producers_.enter_era(era, batch.base_offset());
   const auto completed = apply_to_producers(batch, producers_);
   if (completed && completed->aborted)
     local_.active().on_aborted({completed->producer_id, completed->first_offset, completed->last_offset, completed->last_stable_offset});

@@ -131,7 +131,7 @@ class Log {
   // Errors: OFFSET_OUT_OF_RANGE if they begin below the log end, CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR.
   Result<AppendResult> append_as_follower(Bytes batches, WallTime now);
   // This replica leads from now on, and `epoch` begins at the log end.
-  void assign_epoch(LeaderEpoch epoch) { epochs_.lead(epoch, log_end()); }
+  void assign_epoch(LeaderEpoch epoch);
   // The log follows a leader of `epoch` from now on. Higher epochs in the log come from a flipped bit, or from before ZooKeeper was rebuilt and
   // epochs began again. The leader does not know them, so they are forgotten. Their batches stay. Returns true if there were any.
   bool follow_epoch(LeaderEpoch epoch) { return epochs_.follow(epoch); }
@@ -154,6 +154,8 @@ class Log {
   // Begins a new segment if this one has no room for the run and the batch. Returns whether it did.
   Result<bool> make_room(const BatchView& batch, Offset base, Offset last, WallTime now, AppendRun& run);
   Status write_parts(std::span<const Bytes> parts, WallTime now);
+  // Makes kGapsFile durable.
+  Status mark_gaps();
   Error undo_write(const Error& error);
   // `behind`: the epoch of the next batch of the same append; -1 if there is none.
   void note_batch(const BatchView& batch, LeaderEpoch behind);
@@ -161,6 +163,7 @@ class Log {
   // Each part holds references to members above it.
   const uint64_t jitter_draw_;
   bool has_ended_appends_ = false;
+  bool has_marked_gaps_ = false;  // by this process, because an earlier one may have missed the fsync
   LogConfigPtr config_;
   LogFiles files_;
   LocalLog local_{files_, config_};

@@ -567,6 +567,9 @@ Result<BatchPlacement> LogLoader::place(const BatchView& batch, size_t index, in
     auto behind = following(index, end_position);
     if (!behind) return behind.error();
     around.following = *behind;
+    const auto listed = entries();
+    if (!listed) return listed.error();
+    around.may_have_gaps |= find_entry(**listed, kGapsFile) != nullptr;
   }
   return place_batch(batch, around);
 }

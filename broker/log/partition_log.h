@@ -66,6 +66,12 @@ class PartitionLog {
   UnreplicatedAcks acks GUARDED_BY(*mutex);
   // Called after every flush, even a failed one, on the flushing thread and without the lock.
   std::function<void()> on_flushed GUARDED_BY(*mutex);
+  // The number of times that a promotion has ended the mirroring into this log (MirrorLog::seal).
+  std::atomic<uint32_t> seals{0};
+  // Tiered storage sets it to truncate_remote_log(). Call a copy, on the pool and without the lock.
+  using RemoteTruncation =
+      std::function<Result<RemotePrefix>(LeaderEpoch, Offset, bool is_dry_run)>;
+  RemoteTruncation truncate_remote GUARDED_BY(*mutex);
 
   // The facts that must survive a crash.
   ReplicaRecord record() const REQUIRES(*mutex) {

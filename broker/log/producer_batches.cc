@@ -3,6 +3,7 @@
 #include "protocol/base/crc32c.h"
 #include "protocol/base/crc32c_suffix.h"
 #include "protocol/records/control_record.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka {
 
@@ -15,7 +16,8 @@ uint32_t digest_of_batch(const BatchView& batch) {
 
 ProducerBatch producer_batch(const BatchView& batch, uint32_t digest) {
   return {batch.producer_id(), batch.producer_epoch(), batch.base_sequence(), batch.last_sequence(),
-          batch.base_offset(), batch.last_offset(),    batch.max_timestamp_ms(), batch.is_transactional(), batch.base_timestamp_ms(), digest};
+          batch.base_offset(), batch.last_offset(),    batch.max_timestamp_ms(), batch.is_transactional(), batch.base_timestamp_ms(), digest,
+          era_of(batch.leader_epoch())};
 }
 
 std::optional<ProducerBatch> idempotent_batch(const BatchView& batch) {
@@ -27,7 +29,7 @@ std::optional<TransactionMarker> transaction_marker(const BatchView& batch) {
   const auto control = read_end_transaction_marker(batch);
   if (!control) return std::nullopt;
   return TransactionMarker{batch.producer_id(), batch.producer_epoch(), control->coordinator_epoch, control->type == ControlRecordType::ABORT,
-                           batch.base_offset(), batch.max_timestamp_ms()};
+                           batch.base_offset(), batch.max_timestamp_ms(), era_of(batch.leader_epoch())};
 }
 
 std::optional<CompletedTransaction> apply_to_producers(const BatchView& batch, ProducerStates& producers) {

@@ -29,12 +29,33 @@ Result<Batches> whole_batches(Bytes bytes, const std::string& path) {
     found.bytes += batch->size();
   }
   if (found.bytes == 0)
-    return Error{ErrorCode::KAFKA_STORAGE_ERROR,
-                 "a batch that is to be copied to " + path + " cannot be read"};
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "a batch of " + path + " cannot be read"};
   return found;
 }
 
 }  // namespace
+
+Result<std::vector<uint8_t>> read_local_batches(const PartitionLog& log, Offset from,
+                                                int32_t bytes_max) {
+  const Result<ReadPlan> plan = [&] {
+    const StateLock lock(*log.mutex);
+    const Offset end = log.log->log_end();
+    return log.log->reader().plan_read(
+        {.offset = std::min(std::max(from, local_log_start(*log.log)), end),
+         .end = end,
+         .bytes_max = bytes_max,
+         .min_one_message = true});
+  }();
+  const Result<LogRead> read = plan ? plan->run() : plan.error();
+  if (!read) return read.error();
+  std::vector<uint8_t> bytes(static_cast<size_t>(read->slice.length));
+  if (bytes.empty()) return bytes;
+  if (const Status status = read_slice(read->slice, bytes); !status) return status.error();
+  const Result<Batches> whole = whole_batches(bytes, read->slice.file->path());
+  if (!whole) return whole.error();
+  bytes.resize(whole->bytes);
+  return bytes;
+}
 
 Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const std::string& path) {
   Offset end;
@@ -60,7 +81,7 @@ Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const s
     if (read->slice.length == 0) break;  // only a gap is left
     std::vector<uint8_t> bytes(static_cast<size_t>(read->slice.length));
     if (const Status got = read_slice(read->slice, bytes); !got) return got;
-    const auto batches = whole_batches(bytes, path);
+    const auto batches = whole_batches(bytes, read->slice.file->path());
     if (!batches) return batches.error();
     if (!file || written > kFileBytes) {
       if (file)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "broker/disk/disk.h"
 #include "broker/log/partition_log.h"
@@ -12,5 +13,10 @@ namespace quokka {
 // The caller must fsync the parent directory. The log must not be truncated during the
 // call.
 Status copy_records(Disk& disk, const PartitionLogPtr& log, Offset from, const std::string& path);
+
+// Returns whole local batches, from the first that ends above `from`. Only the first one may exceed
+// `bytes_max`. The result is empty only if no batch is left. Call it on the pool, without the lock.
+Result<std::vector<uint8_t>> read_local_batches(const PartitionLog& log, Offset from,
+                                                int32_t bytes_max);
 
 }  // namespace quokka

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/base/log.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka {
 namespace {
@@ -32,9 +33,19 @@ std::string_view epoch_request_advice(ErrorCode error) {
 
 void LeaderEpochRequester::request(TopicPartition partition, LeaderEpoch current,
                                    LeaderEpoch above) {
-  loop_.post([this, partition = std::move(partition), current, above] {
-    pending_[partition] = {current, above};
-    send_pending();
+  // The controller recognizes the request for an era by that distance.
+  add(std::move(partition), {current, above == one_era_later(current) ? above.next() : above});
+}
+
+void LeaderEpochRequester::request_era(TopicPartition partition, LeaderEpoch current) {
+  if (const auto above = one_era_later(current)) add(std::move(partition), {current, *above});
+}
+
+void LeaderEpochRequester::add(TopicPartition partition, Epochs epochs) {
+  loop_.post([this, partition = std::move(partition), epochs] {
+    // The requests that are posted already get into the same AlterPartition.
+    if (pending_.empty()) loop_.post([this] { send_pending(); });
+    pending_[partition] = epochs;
   });
 }
 
@@ -77,8 +88,12 @@ void LeaderEpochRequester::log_outcomes(const Requests& sent,
       const auto found = sent.find({std::string(topic.topic_name), each.partition_index});
       if (found == sent.end()) continue;
       const auto& [partition, epochs] = *found;
-      // A mirror that has removed records only needs the next epoch.
-      if (each.error_code == ErrorCode::NONE && epochs.above == epochs.current) continue;
+      // A mirror repeats its request, which can cross the LeaderAndIsr that grants it.
+      const bool is_for_mirror =
+          epochs.above == epochs.current || epochs.above == one_era_later(epochs.current);
+      if (is_for_mirror && (each.error_code == ErrorCode::NONE ||
+                            each.error_code == ErrorCode::NOT_LEADER_OR_FOLLOWER))
+        continue;
       if (each.error_code == ErrorCode::NONE)
         log_info(
             "The controller raises the leader epoch of {} from {} to above {}, which ZooKeeper had "

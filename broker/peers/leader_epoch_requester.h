@@ -1,5 +1,5 @@
 // Asks the controller for a higher leader epoch, when a leader finds that ZooKeeper has forgotten
-// some of its partition's epochs.
+// some of its partition's epochs, or when a mirror is truncated or promoted.
 #pragma once
 
 #include <atomic>
@@ -23,6 +23,8 @@ class LeaderEpochRequester {
   // Any thread may call it. The controller grants the request only while this broker leads the
   // partition in the epoch `current`.
   void request(TopicPartition partition, LeaderEpoch current, LeaderEpoch above);
+  // Asks for an epoch of the next era (producer_era.h), which offline replicas do not prevent.
+  void request_era(TopicPartition partition, LeaderEpoch current);
 
  private:
   struct Epochs {
@@ -30,6 +32,7 @@ class LeaderEpochRequester {
   };
   using Requests = std::map<TopicPartition, Epochs>;
 
+  void add(TopicPartition partition, Epochs epochs);
   void send_pending();
   static void log_outcomes(const Requests& sent, const AlterPartitionResponse& response);
 

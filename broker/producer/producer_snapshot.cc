@@ -17,8 +17,8 @@ Error corrupt(const std::string& what) { return Error{ErrorCode::CORRUPT_MESSAGE
 ProducerEntry entry_for_sequences(const ProducerEntry& entry) {
   const StoredSequences& sequences = *entry.sequences;
   const Offset timestamp(~std::max<int64_t>(0, sequences.base_timestamp_max));
-  return {entry.producer_id, entry.producer_epoch, (sequences.has_aborted ? 1 : 0) | (sequences.follows_abort ? 2 : 0), timestamp, sequences.count,
-          entry.timestamp, static_cast<int32_t>(sequences.last_digest), Offset()};
+  return {entry.producer_id, entry.producer_epoch, (sequences.has_aborted ? 1 : 0) | (sequences.follows_abort ? 2 : 0) | (sequences.era << 2),
+          timestamp, sequences.count, entry.timestamp, static_cast<int32_t>(sequences.last_digest), Offset()};
 }
 
 std::vector<ProducerEntry> merge_sequences(const std::vector<ProducerEntry>& entries) {
@@ -30,7 +30,8 @@ std::vector<ProducerEntry> merge_sequences(const std::vector<ProducerEntry>& ent
       entry.sequences = before.sequences;
       entry.earlier = std::move(before.earlier);
       if (before.last_offset.value < 0)
-        entry.sequences = {before.offset_delta, ~before.last_offset.value, (before.last_sequence & 1) != 0, (before.last_sequence & 2) != 0, digest};
+        entry.sequences = {before.offset_delta, ~before.last_offset.value, (before.last_sequence & 1) != 0, (before.last_sequence & 2) != 0, digest,
+                           before.last_sequence >> 2};
       else
         entry.earlier.push_back({before.last_sequence, before.last_offset, before.offset_delta, -1, false, digest});
       merged.pop_back();

@@ -37,6 +37,10 @@ RememberedBatch& ProducerStates::Producer::push() {
   return batches[(batches_begin + batches_count++) % kBatchesRemembered];
 }
 
+bool ProducerStates::Producer::is_from_before(int32_t era) const {
+  return sequences.era < era && open_transaction_start.value < 0;
+}
+
 ProducerStates::Verdict ProducerStates::Producer::find_duplicate(const ProducerBatch& batch, const Sender& sender) const {
   if (last() == nullptr) return {};
   // The stored batch may be a late one of an aborted transaction, which has taken the sequence numbers first.
@@ -184,6 +188,13 @@ Status ProducerStates::check(const TransactionMarker& marker) const {
 void ProducerStates::apply(const ProducerBatch& batch) {
   if (!verifications_.empty()) verifications_.erase(batch.producer_id);
   Producer& producer = touch(batch.producer_id);
+  // A replay meets the new era only in its batches. A flipped bit in a leader epoch looks the same,
+  // but then the sequence continues.
+  if (producer.is_from_before(batch.era) && guard_on("M1 replay") &&
+      (producer.last() == nullptr || !follows(producer.last()->last_sequence, batch.base_sequence))) {
+    producer.epoch = ProducerEpoch();
+    producer.coordinator_epoch = -1;
+  }
   if (batch.producer_epoch != producer.epoch) {
     producer.epoch = batch.producer_epoch;
     producer.batches_count = 0;
@@ -192,6 +203,7 @@ void ProducerStates::apply(const ProducerBatch& batch) {
   const bool follows_last = producer.last() != nullptr && follows(producer.last()->last_sequence, batch.base_sequence);
   producer.sequences.add(batch.last_offset - batch.base_offset + 1, follows_last, batch.base_timestamp);
   producer.sequences.last_digest = batch.digest;
+  producer.sequences.era = batch.era;
   RememberedBatch& remembered = producer.push();
   remembered = {batch.last_sequence, batch.last_offset, static_cast<int32_t>(batch.last_offset - batch.base_offset), batch.max_timestamp, false, batch.digest};
   producer.last_timestamp = batch.max_timestamp;
@@ -199,17 +211,20 @@ void ProducerStates::apply(const ProducerBatch& batch) {
   if (batch.transactional && producer.open_transaction_start.value < 0) {
     producer.open_transaction_start = batch.base_offset;
     open_.emplace(batch.base_offset, batch.producer_id);
+    has_seen_transactions_ = true;
   }
 }
 
 std::optional<CompletedTransaction> ProducerStates::apply(const TransactionMarker& marker) {
   if (guard_on("H50 a")) verifications_.erase(marker.producer_id);
   Producer& producer = touch(marker.producer_id);
-  if (marker.producer_epoch != producer.epoch) {
+  if (marker.producer_epoch != producer.epoch || producer.is_from_before(marker.era)) {
     producer.epoch = marker.producer_epoch;
     producer.batches_count = 0;
     producer.sequences = {};
   }
+  producer.sequences.era = marker.era;
+  has_seen_transactions_ = true;
   if (marker.abort) {
     producer.sequences.has_aborted = producer.sequences.follows_abort = true;
     producer.sequences.count = 0;
@@ -237,6 +252,21 @@ void ProducerStates::apply_reset(Offset offset) {
   clear();
   decided_unreplicated_ = std::move(decided);
   last_reset_ = offset;
+}
+
+// Neither the era nor the offset decides alone. Kafka's snapshots have no eras, no snapshot has the
+// offsets of markers, and retention moves `start`.
+void ProducerStates::enter_era(int32_t era, Offset start) {
+  for (auto at = producers_.begin(); at != producers_.end();) {
+    if (guard_on("M1 forget") && at->is_from_before(era) && at->last_touched < start) {
+      // A truncation of its last marker must bring the transaction back.
+      if (guard_on("M1 truncation")) last_reset_ = std::max(last_reset_.value_or(Offset()), at->last_touched);
+      by_id_.erase(at->id);
+      at = producers_.erase(at);
+    } else {
+      (at++)->sequences.era = era;
+    }
+  }
 }
 
 std::optional<Offset> ProducerStates::first_unstable_offset(Offset high_watermark) const {
@@ -310,7 +340,7 @@ std::optional<ProducerEntry> ProducerStates::find(ProducerId id) const {
   entry.coordinator_epoch = producer->coordinator_epoch;
   entry.open_transaction_start = producer->open_transaction_start;
   const StoredSequences& sequences = producer->sequences;
-  if (sequences.has_aborted || sequences.last_digest != 0 || sequences.count > int64_t{entry.offset_delta} + 1) entry.sequences = sequences;
+  if (sequences.has_aborted || sequences.era > 0 || sequences.last_digest != 0 || sequences.count > int64_t{entry.offset_delta} + 1) entry.sequences = sequences;
   return entry;
 }
 
@@ -345,6 +375,7 @@ void ProducerStates::load(const std::vector<ProducerEntry>& entries, WallTime no
     producer.last_touched = entry.last_offset;
     producer.open_transaction_start = entry.open_transaction_start;
     producer.sequences = entry.sequences.value_or(StoredSequences());
+    has_seen_transactions_ |= entry.coordinator_epoch >= 0 || entry.open_transaction_start.value >= 0 || producer.sequences.has_aborted;
     if (entry.last_offset.value >= 0) {
       if (!entry.sequences) producer.sequences.add(int64_t{entry.offset_delta} + 1, false, entry.timestamp);
       producer.batches_count = 0;

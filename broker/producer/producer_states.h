@@ -33,6 +33,7 @@ struct ProducerBatch {
   bool transactional = false;
   int64_t base_timestamp = -1;  // It stays the producer's own under LogAppendTime.
   uint32_t digest = 0;          // It is equal for copies of a batch, and 0 if unknown.
+  int32_t era = 0;              // of its leader epoch
 };
 
 // The end of a transaction, from a control batch.
@@ -43,6 +44,7 @@ struct TransactionMarker {
   bool abort = false;
   Offset offset;
   int64_t timestamp = -1;
+  int32_t era = 0;  // of its leader epoch
 };
 
 // What a transactional batch that would open a transaction must show (KIP-890): that since the last marker of its producer here the coordinator was asked
@@ -132,6 +134,9 @@ class ProducerStates {
   std::optional<CompletedTransaction> apply(const TransactionMarker& marker);
   // The log has a producer reset at `offset`. Transactions that are open count as committed there.
   void apply_reset(Offset offset);
+  // The log continues in `era`, which begins at or below `start`. Forgets the producers of earlier
+  // eras that have no open transaction.
+  void enter_era(int32_t era, Offset start);
 
   // The offset below which every transaction is decided and the decision is below `high_watermark`; nullopt if there is none undecided.
   std::optional<Offset> first_unstable_offset(Offset high_watermark) const;
@@ -141,6 +146,8 @@ class ProducerStates {
   std::optional<Offset> oldest_open_transaction() const;
   bool has_open_transaction(ProducerId producer) const;
   bool has_aborted(ProducerId producer, ProducerEpoch epoch) const;
+  // True if any producer has been transactional since the log was opened.
+  bool has_seen_transactions() const { return has_seen_transactions_; }
   size_t verification_count() const { return verifications_.size(); }
 
   void on_log_start(Offset log_start);
@@ -177,6 +184,7 @@ class ProducerStates {
     Verdict find_duplicate(const ProducerBatch& batch, const Sender& sender) const;
     const RememberedBatch* last() const;
     RememberedBatch& push();
+    bool is_from_before(int32_t era) const;
   };
   using Producers = std::list<Producer>;  // longest silent first
 
@@ -201,6 +209,7 @@ class ProducerStates {
   std::map<ProducerId, Verification> verifications_;
   uint64_t next_guard_ = 1;
   std::optional<Offset> last_reset_;
+  bool has_seen_transactions_ = false;
 };
 
 }  // namespace quokka

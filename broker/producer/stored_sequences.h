@@ -20,6 +20,7 @@ struct StoredSequences {
   bool has_aborted = false;
   bool follows_abort = false;  // No records were committed since then.
   uint32_t last_digest = 0;    // Kafka's part of a snapshot has no room for it.
+  int32_t era = 0;             // of the last batch or marker (producer_era.h)
 
   void add(int64_t records, bool follows_last, int64_t base_timestamp) {
     count =

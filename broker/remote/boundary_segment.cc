@@ -6,6 +6,7 @@
 #include "coord/remote/log_tail.h"
 #include "coord/remote/segment_scan.h"
 #include "protocol/base/crc32c.h"
+#include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -23,14 +24,13 @@ Result<RemoteLogTail> tail_at_end(TierContext& context, const std::string& folde
 
 }  // namespace
 
-Result<std::vector<ProducerEntry>> producers_to_abort(TierContext& context,
-                                                      const std::string& folder,
-                                                      const Manifest& manifest) {
+Result<std::vector<ProducerEntry>> open_producers(TierContext& context, const std::string& folder,
+                                                  const Manifest& manifest) {
   const Result<RemoteLogTail> tail = tail_at_end(context, folder, manifest);
   if (!tail) return tail.error();
   std::vector<ProducerEntry> producers;
   for (const UnendedTransaction& each : tail->open) {
-    if (!each.is_aborted) continue;
+    if (!each.is_aborted && !guard_on("M5")) continue;
     ProducerEntry& entry = producers.emplace_back();
     entry.producer_id = each.producer_id;
     entry.producer_epoch = each.producer_epoch;
@@ -46,7 +46,7 @@ Result<std::optional<RemoteSegment>> upload_boundary_segment(TierContext& contex
                                                              LeaderEpoch epoch) {
   const Result<RemoteLogTail> tail = tail_at_end(context, folder, manifest);
   if (!tail) return tail.error();
-  if (!tail->may_have_producers) return std::optional<RemoteSegment>();
+  if (!tail->may_have_transactions) return std::optional<RemoteSegment>();
 
   const ProducerBoundary boundary =
       build_producer_boundary(tail->open, manifest.end, epoch, tail->timestamp);

@@ -4,6 +4,7 @@
 #include "broker/remote/testing/tiered_broker.h"
 #include "coord/remote/recall_room.h"
 #include "coord/remote/segment_scan.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka::testing {
 namespace {
@@ -20,19 +21,19 @@ struct BoundaryTest : ::testing::Test, TieredCluster {
   }
   // `b` leads with an empty disk and recalls the log. Then `c` copies it, restarts and leads.
   void restore_recall_and_move() {
-    b.lead(1);
+    b.lead(kEpochsPerEra + 1);
     b.settle();
     b.configure(&LogConfig::quokka_remote_recall, true);
     b.settle();
     b.restart();
-    b.lead(2);
+    b.lead(kEpochsPerEra + 2);
     ASSERT_EQ(b.facts().local_start, Offset(0));
-    c.follow(2);
+    c.follow(kEpochsPerEra + 2);
     c.replicate(b);
-    EXPECT_TRUE(c.on.partition()->log()->log->producers().empty());
     c.settle();
     c.restart();
-    c.lead(3);
+    c.lead(kEpochsPerEra + 3);
+    EXPECT_TRUE(c.on.partition()->log()->log->producers().empty());
     c.query.isolation = Isolation::read_committed;
     EXPECT_EQ(c.facts().last_stable_offset, b.facts().log_end);
   }
@@ -67,7 +68,25 @@ TEST_F(BoundaryTest, ANewProducerWithARestoredIdIsNoDuplicate) {
   restore_recall_and_move();
   const auto appended = c.append(to_append(batch_of(from(7, false))));
   EXPECT_FALSE(appended->result.duplicate);
-  EXPECT_EQ(appended->result.base_offset, Offset(5));
+  EXPECT_EQ(appended->result.base_offset, Offset(4));
+}
+
+TEST_F(BoundaryTest, ALongLogWithAGapButNoTransactionsGetsNoControlRecord) {
+  for (int32_t sequence = 0; sequence < 81; ++sequence) a.produce(1, from(7, false, sequence));
+  a.settle();
+  lose_segment(1);
+  restore_recall_and_move();
+  EXPECT_EQ(c.facts().log_end, Offset(80));
+  EXPECT_EQ(c.consume().size(), 76U);
+}
+
+TEST_F(BoundaryTest, ACommittedTransactionBeforeTheExaminedTailGetsAReset) {
+  a.produce(1, from(8, true));
+  a.produce(80);
+  end_transaction(8, false);
+  a.settle();
+  restore_recall_and_move();
+  EXPECT_EQ(c.facts().log_end, Offset(81));
 }
 
 TEST_F(BoundaryTest, TransactionsKeepTheOutcomeOfTheirLostMarkers) {
@@ -84,7 +103,7 @@ TEST_F(BoundaryTest, TransactionsKeepTheOutcomeOfTheirLostMarkers) {
 
   // A second loss finds those transactions ended.
   TieredBroker next{store, random, tiered_config(4)};
-  next.lead(4);
+  next.lead(kEpochsPerEra + 4);
   next.settle();
   EXPECT_EQ(next.facts().log_end, Offset(12));
 }

@@ -122,8 +122,9 @@ Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
   }
   if (!uploads) return uploads.error();
   Manifest next = *file_.manifest();
-  const bool is_old = has_complete_upload(
-      *uploads, [&](const RemoteName& name) { return name.end > next.end && is_ahead(name); });
+  const bool is_old = has_complete_upload(*uploads, [&](const RemoteName& name) {
+    return name.end > next.end && is_ahead(name) && !next.has_abandoned(name);
+  });
   if (next.end <= facts.log_end && !is_old) return {std::nullopt};
 
   Status status = file_.partition().control().insist_on_waiting(file_.epoch());
@@ -138,7 +139,7 @@ Result<std::optional<RemotePrefix>> ManifestClaim::resume() {
 
   Result<std::vector<ProducerEntry>> producers = std::vector<ProducerEntry>();
   if (file_.partition().state().is_mirror)
-    producers = producers_to_abort(file_.context(), file_.folder(), next);
+    producers = open_producers(file_.context(), file_.folder(), next);
   else if (status = commit_boundary(next); !status)
     return status.error();
   if (!producers) return producers.error();

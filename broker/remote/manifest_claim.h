@@ -29,7 +29,7 @@ class ManifestClaim {
   // Does what `quokka remote repair` does, unless an operator must accept a loss.
   Status repair();
   Result<StoredUploads> load();
-  // Appends a producer boundary to the remote log, unless it has no producer ids.
+  // Appends a producer boundary to the remote log, unless it has no transactions.
   Status commit_boundary(Manifest& next);
   // Returns false if the log has records that the remote log does not have.
   Result<bool> includes_log(const Manifest& next, const TierFacts& facts);

@@ -79,11 +79,15 @@ Status ManifestFile::check_epoch(LeaderEpoch upload_epoch) const {
 }
 
 Status ManifestFile::commit(Manifest next) {
+  const Status status = PartitionTier(partition_).check_elected(epoch_);
+  return status ? commit_without_role(std::move(next)) : status;
+}
+
+Status ManifestFile::commit_without_role(Manifest next) {
   QUOKKA_CHECK(is_current_, "the manifest was not read after a failed write");
   // Callers also assign to the fields directly.
   if (InvariantChecks::are_on()) next.check_invariants();
-  Status status = PartitionTier(partition_).check_elected(epoch_);
-  if (status) status = check_epoch();
+  Status status = check_epoch();
   if (!status) return status;
   next.sequence = manifest_->sequence + 1;
   next.leader_epoch = epoch_;

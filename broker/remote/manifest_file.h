@@ -26,6 +26,8 @@ class ManifestFile {
   // Writes `next`, and before it the pages that it needs. If it fails, the result of the write is
   // unknown, and load() must come before the next one.
   Status commit(Manifest next);
+  // The same for a replica that has stepped down, which fences the writes of its own leadership.
+  Status commit_without_role(Manifest next);
   // Stores a copy of `old`, and lists it in `next`. Returns the URL of the copy.
   Result<std::string> supersede(Manifest& next, const Manifest& old, Offset kept_from);
 

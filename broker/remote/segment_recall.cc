@@ -10,7 +10,6 @@
 #include "coord/remote/recall_room.h"
 #include "coord/remote/segment_stream.h"
 #include "protocol/base/log.h"
-#include "protocol/records/control_record.h"
 
 namespace quokka {
 namespace {
@@ -65,7 +64,7 @@ Result<ProducerBoundary> boundary_in_gap(ObjectStore& store, const std::string& 
   if (end - base > INT32_MAX) return ProducerBoundary();  // No segment can span it.
   Result<RemoteLogTail> tail = read_log_tail(store, folder, manifest, base);
   if (!tail) return tail.error();
-  if (!tail->may_have_producers) return ProducerBoundary();
+  if (!tail->may_have_transactions) return ProducerBoundary();
   const auto later = std::ranges::lower_bound(manifest.epochs, end, {}, &RemoteEpoch::start);
   const RemoteEpoch epoch =
       later == manifest.epochs.begin() ? RemoteEpoch{{}, base} : *std::prev(later);
@@ -85,12 +84,7 @@ Result<ProducerBoundary> boundary_in_gap(ObjectStore& store, const std::string& 
   std::ranges::stable_sort(open, std::greater<>(), &UnendedTransaction::is_aborted);
   open.resize(has_reset ? std::min(open.size(), room - 1) : room);
   const Offset first(end.value - std::ssize(open) - (has_reset ? 1 : 0));
-  ProducerBoundary boundary = build_producer_boundary(open, first, epoch.epoch, tail->timestamp);
-  if (!has_reset) {
-    boundary.batches.resize(boundary.batches.size() - write_producer_reset(tail->timestamp).size());
-    boundary.end = end;
-  }
-  return boundary;
+  return build_producer_boundary(open, first, epoch.epoch, tail->timestamp, has_reset);
 }
 
 // Writes the files of one segment under temporary names.

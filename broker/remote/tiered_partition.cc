@@ -2,6 +2,7 @@
 
 #include "broker/remote/local_offload.h"
 #include "broker/remote/manifest_rules.h"
+#include "broker/remote/remote_truncation.h"
 #include "broker/remote/segment_recall.h"
 #include "broker/remote/segment_upload.h"
 #include "broker/remote/tiering_report.h"
@@ -23,7 +24,16 @@ TieredPartition::TieredPartition(TierContext& context, PartitionPtr partition)
       partition_(std::move(partition)),
       folder_(remote_layout::partition_folder(partition_->name(), partition_->topic_id())),
       local_(context, *partition_),
-      copying_since_(context.loop.wall_now()) {}
+      copying_since_(context.loop.wall_now()) {
+  PartitionLog& shared = *partition_->log();
+  const StateLock lock(*shared.mutex);
+  shared.truncate_remote = [&context, weak = std::weak_ptr(partition_), name = partition_->name()](
+                               LeaderEpoch epoch, Offset offset, bool is_dry_run) {
+    const PartitionPtr replica = weak.lock();
+    return replica ? truncate_remote_log(context, *replica, epoch, offset, is_dry_run)
+                   : role_has_changed(name);
+  };
+}
 
 TieredPartition::Upkeep TieredPartition::keep_up(bool is_store_usable) {
   Upkeep upkeep = serve_role(is_store_usable);

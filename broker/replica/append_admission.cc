@@ -35,7 +35,7 @@ AppendAdmission::Verdict AppendAdmission::admit_to_log(const Facts& facts, bool 
                                                        MonoTime now) {
   // The ISR may have shrunk while the batch was queued.
   Verdict verdict{check_leader(facts, guard_on("H18 c") && for_all)};
-  if (verdict.status && !facts.writable) verdict.status = facts.writable;
+  if (verdict.status && !facts.writable && !facts.passes_fence) verdict.status = facts.writable;
   if (verdict.status && is_from_client) {
     verdict.status = check_space(facts);
     verdict.lacks_space = !verdict.status;

@@ -24,8 +24,9 @@ class AppendAdmission {
     bool is_offline;
     bool is_disk_full;
     int32_t min_insync_replicas;  // as configured, for the error message
-    const Status& writable;       // an error if the topic is a mirror
+    const Status& writable;       // an error if the topic is a mirror or fenced
     const ProducerStates& producers;
+    bool passes_fence = false;  // The batch is a transaction marker for a fenced topic.
   };
   struct Verdict {
     Status status;

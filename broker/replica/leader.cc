@@ -300,6 +300,13 @@ Leader::Effects Leader::on_log_start(Offset log_start) {
   return {std::nullopt, high_watermark_};
 }
 
+Offset Leader::isr_end() const {
+  Offset smallest = log_end_;
+  for (const auto& [id, follower] : followers_)
+    if (in_maximal_isr(id)) smallest = std::min(smallest, follower.log_end);
+  return smallest;
+}
+
 std::vector<InSyncFollower> Leader::holders(Offset offset) const {
   std::vector<InSyncFollower> found;
   for (const auto& [id, follower] : followers_) {

@@ -130,6 +130,9 @@ class Leader {
   bool is_replica(BrokerId replica) const { return followers_.contains(replica); }
   // The smallest log start among this log (`log_start`) and the live followers: what DeleteRecords waits for.
   Offset low_watermark(Offset log_start) const;
+  // The lowest log end offset in the ISR, including members about to join. It is -1 until all of
+  // them have fetched in this leader epoch without diverging.
+  Offset isr_end() const;
   // Members of the in-sync set whose logs hold `offset`.
   std::vector<InSyncFollower> holders(Offset offset) const;
   // Assigned replicas that are not in the in-sync set.

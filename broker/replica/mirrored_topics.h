@@ -1,4 +1,4 @@
-// The topics that only a link may write to.
+// The topics that a link has made read-only for clients.
 #pragma once
 
 #include <atomic>
@@ -18,22 +18,19 @@ inline constexpr ErrorCode kTopicIsMirror = ErrorCode::POLICY_VIOLATION;
 // it, also under a partition lock.
 class MirroredTopics {
  public:
-  using Links = std::map<TopicId, std::string>;  // the name of each mirror's link
+  using Links = std::map<TopicId, std::string>;  // the name of each topic's link
 
-  void set(Links links) EXCLUDES(mutex_) {
+  // A fenced topic is the source of a link in another cluster. It still takes transaction markers.
+  void set(Links mirrors, Links fenced = {}) EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
-    links_ = std::move(links);
+    mirrors_ = std::move(mirrors);
+    fenced_ = std::move(fenced);
     ++revision_;
   }
 
-  // Fails with kTopicIsMirror and a message for the client.
-  Status check_writable(const std::string& topic, const TopicId& id) const EXCLUDES(mutex_) {
-    const MutexLock lock(mutex_);
-    const auto found = links_.find(id);
-    if (found == links_.end()) return {};
-    return Error{kTopicIsMirror, "Topic " + topic + " is a read-only mirror of link " +
-                                     found->second + ". Use the source cluster, or make the " +
-                                     "topic writable with `quokka link promote` or `failover`."};
+  // Fails for both kinds with kTopicIsMirror and a message for the client.
+  Status check_writable(const std::string& topic, const TopicId& id) const {
+    return look_up(topic, id).writable;
   }
 
   // The same for the produce path, which takes the mutex only once after each set(). The caller
@@ -41,17 +38,36 @@ class MirroredTopics {
   struct Cache {
     uint64_t revision = 0;
     Status writable;
+    bool is_mirror = false;
   };
   const Status& check_writable(const std::string& topic, const TopicId& id, Cache& cache) const {
-    if (const uint64_t revision = revision_; revision != cache.revision)
-      cache = {revision, check_writable(topic, id)};
+    if (revision_ != cache.revision) cache = look_up(topic, id);
     return cache.writable;
   }
 
  private:
+  Cache look_up(const std::string& topic, const TopicId& id) const EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    Cache found{revision_, {}, mirrors_.contains(id)};
+    if (found.is_mirror) {
+      found.writable = Error{
+          kTopicIsMirror, "Topic " + topic + " is a read-only mirror of link " + mirrors_.at(id) +
+                              ". Use the source cluster, or make the topic writable with `quokka "
+                              "link promote` or `failover`."};
+    } else if (fenced_.contains(id)) {
+      found.writable =
+          Error{kTopicIsMirror,
+                "Topic " + topic + " is read-only, because it was fenced for link " +
+                    fenced_.at(id) + ". Use the other cluster, or make the topic writable with " +
+                    "`quokka link unfence`."};
+    }
+    return found;
+  }
+
   mutable Mutex mutex_;
   std::atomic<uint64_t> revision_{0};
-  Links links_ GUARDED_BY(mutex_);
+  Links mirrors_ GUARDED_BY(mutex_);
+  Links fenced_ GUARDED_BY(mutex_);
 };
 
 }  // namespace quokka

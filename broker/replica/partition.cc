@@ -137,7 +137,7 @@ void PartitionMonitor::start_leading(const PartitionRole& role, Afterwards& afte
 RoleState PartitionMonitor::role_state(const PartitionLog& /*locked*/) const NO_THREAD_SAFETY_ANALYSIS {
   if (const auto* const waiting = std::get_if<DeferredLeader>(&role_))
     return {RoleState::Role::deferred_leader, leader_epoch_, waiting->until, waiting->until && *waiting->until <= surroundings_.clock.now()};
-  if (leading()) return {RoleState::Role::leader, leader_epoch_, std::nullopt};
+  if (leading()) return {RoleState::Role::leader, leader_epoch_, std::nullopt, false, !leading()->has_enough_replicas(), leading()->isr_end()};
   return {following_ ? RoleState::Role::follower : RoleState::Role::none, leader_epoch_, std::nullopt};
 }
 
@@ -373,7 +373,9 @@ void PartitionMonitor::on_log_grown(Afterwards& after) {
 Result<Partition::Appended> PartitionMonitor::add(Append& append, WallTime now, AppendRun& run) {
   const auto idempotent = append.origin == AppendOrigin::CLIENT ? idempotent_batch(append.batch.view()) : std::nullopt;
   const bool for_all = append.on_done && append.terms.ack_when == AckWhen::committed;
-  const auto verdict = admission_.admit_to_log(admission_facts(append.permitted), for_all, append.origin == AppendOrigin::CLIENT, idempotent,
+  AppendAdmission::Facts facts = admission_facts(append.permitted);
+  facts.passes_fence = !facts.writable && !mirror_.is_mirror && append.batch.view().is_control() && guard_on("M3");
+  const auto verdict = admission_.admit_to_log(facts, for_all, append.origin == AppendOrigin::CLIENT, idempotent,
                                                idempotent ? surroundings_.clock.now() : MonoTime());
   append.lacks_space = verdict.lacks_space;
   if (!verdict.status) return verdict.status.error();
@@ -628,7 +630,7 @@ Partition::State PartitionMonitor::state() const {
   const Log& log = *log_->log;
   State state;
   state.is_leader = leading() != nullptr;
-  state.is_mirror = !surroundings_.mirrors.check_writable(name_.topic, topic_id_, mirror_);
+  state.is_mirror = !surroundings_.mirrors.check_writable(name_.topic, topic_id_, mirror_) && mirror_.is_mirror;
   state.leader = leader_id_;
   state.leader_epoch = std::max(leader_epoch_, successor_epoch_);
   if (leading()) {

@@ -1,4 +1,4 @@
-// The role of a replica, as tiered storage sees it.
+// The role of a replica, as tiered storage and links see it.
 #pragma once
 
 #include <optional>
@@ -24,6 +24,9 @@ struct RoleState {
   // A deferred leader may lead without an answer from the store from this time on.
   std::optional<MonoTime> deferred_until;
   bool is_overdue = false;  // that time has come
+  // These are set only for a leader.
+  bool is_under_min_isr = false;
+  Offset isr_end{};  // see Leader::isr_end
 
   bool is(Role wanted, LeaderEpoch epoch) const { return role == wanted && leader_epoch == epoch; }
 };

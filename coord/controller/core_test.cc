@@ -4,6 +4,7 @@
 
 #include "coord/controller/testing/core_harness.h"
 #include "protocol/base/testing/schedules.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka {
 namespace {
@@ -175,6 +176,17 @@ TEST(ControllerCore, OnlyTheCurrentLeaderGetsAHigherEpochAndOnlyAfterAllReplicas
   cluster.answers_where_logs_end = false;
   cluster.brokers();
   EXPECT_EQ(raise(1, 42, 90), ErrorCode::REPLICA_NOT_AVAILABLE) << "its disk may be another one now";
+}
+
+TEST(ControllerCore, M1ALeaderGetsTheNextEraWhileAReplicaIsOffline) {
+  Cluster cluster;
+  cluster.registered.erase(BrokerId(3));
+  cluster.brokers();
+  AlterIsr asked{"t", {}, PartitionIndex(0), cluster.at(0).leader_epoch, {}, {}, {}};
+  asked.leader_epoch_above = one_era_later(asked.leader_epoch).value();
+  EXPECT_EQ(cluster.alter(1, asked, 0), ErrorCode::NONE);
+  EXPECT_EQ(cluster.alter(1, asked, 0), ErrorCode::NOT_LEADER_OR_FOLLOWER) << "a repeated request";
+  EXPECT_EQ(era_of(cluster.at(0).leader_epoch), 1);
 }
 
 TEST(ControllerCore, AReassignmentThatExpectsAnotherAssignmentIsRejected) {

@@ -4,6 +4,7 @@
 
 #include "coord/znodes/restore_mark.h"
 #include "protocol/base/guard.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka {
 namespace {
@@ -107,6 +108,10 @@ ErrorCode LogInquiries::check_epoch_request(BrokerId leader, const TopicPartitio
       picture_.is_deleting(tp.topic))
     return ErrorCode::NOT_LEADER_OR_FOLLOWER;
   if (asked.leader_epoch_above > kPlausibleEpochMax) return ErrorCode::INVALID_REQUEST;
+  // A new era is no sign of a lost history that an absent replica might have.
+  if (guard_on("M1 offline") && !contains(tp) &&
+      asked.leader_epoch_above == one_era_later(state.leader_epoch))
+    return ErrorCode::NONE;
   const auto has_reported = [&](BrokerId id) {
     return reporters_.contains(id) && picture_.is_present(id, tp);
   };

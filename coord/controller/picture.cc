@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "protocol/base/check.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka {
 
@@ -103,7 +104,10 @@ void Picture::put_topic(const TopicAssignment& topic) {
   TopicPicture made;
   made.id = topic.id;
   made.created = topic.created;
-  made.first_leader_epoch = topic.first_leader_epoch;
+  // A restored topic begins a new era, because its records have the producer ids of another
+  // cluster.
+  const LeaderEpoch first = topic.first_leader_epoch;
+  made.first_leader_epoch = first.value > 0 ? one_era_later(first).value_or(first) : first;
   for (const auto& [index, assignment] : topic.partitions)
     made.partitions[index].assignment = assignment;
   topics_.emplace(topic.name, std::move(made));

@@ -167,6 +167,8 @@ Manifest read_manifest_fields(JsonReader& in, const JsonValue& root) {
       in.integer(root, "retention_bytes", -1, INT64_MAX, -1),
       static_cast<int32_t>(in.integer(root, "config_generation", 0, INT32_MAX / 4, 0))};
   manifest.copied_from = in.string(root, "copied_from", "");
+  manifest.truncated_in.value =
+      static_cast<int32_t>(in.integer(root, "truncated_in_epoch", -1, INT32_MAX, -1));
   check_manifest(in, manifest);
   return manifest;
 }
@@ -240,6 +242,8 @@ std::string encode_manifest(const Manifest& manifest) {
     out.close_array();
   }
   if (!manifest.copied_from.empty()) out.field("copied_from", manifest.copied_from);
+  if (manifest.truncated_in.value >= 0)
+    out.field("truncated_in_epoch", manifest.truncated_in.value);
   if (const RetentionRecord& retention = manifest.retention; retention != RetentionRecord()) {
     out.field("config_changed_ms", retention.changed_ms);
     out.field("retention_ms", std::max<int64_t>(-1, retention.ms));

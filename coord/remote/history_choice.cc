@@ -13,7 +13,7 @@ LeaderEpoch remote_epoch_at(const std::vector<RemoteEpoch>& epochs, Offset offse
 }
 
 bool may_continue(const Manifest& manifest, const RemoteName& upload) {
-  if (upload.end <= manifest.start) return false;
+  if (upload.end <= manifest.start || manifest.has_abandoned(upload)) return false;
   if (upload.leader_epoch > manifest.leader_epoch || manifest.empty()) return true;
   return upload.base >= manifest.end &&
          upload.leader_epoch >= remote_epoch_at(manifest.epochs, manifest.end);

@@ -25,11 +25,12 @@ class TailReader {
     for (auto page = manifest.pages.rbegin(); page != manifest.pages.rend(); ++page) {
       if (!status || is_finished_ || page->name.base >= end_) continue;
       const auto segments = read_manifest_page(store_, folder_, page->name);
-      if (is_damage(segments.code())) is_finished_ = tail_.may_have_producers = true;
+      if (is_damage(segments.code())) is_finished_ = has_unread_batches_ = true;
       if (!is_finished_)
         status = segments ? visit_all(**segments, manifest.start) : segments.error();
     }
     if (status) status = trace_batches();
+    if (status && has_unread_batches_ && !tail_.may_have_transactions) status = find_txn_index();
     if (!status) return status.error();
     for (const auto& [id, transaction] : open_) tail_.open.push_back(transaction);
     return std::move(tail_);
@@ -40,15 +41,16 @@ class TailReader {
     for (auto each = segments.rbegin(); each != segments.rend() && !is_finished_; ++each) {
       if (each->name.base >= end_ || each->end <= start) continue;
       if (each->bytes == 0 || each->end <= decided_below_) {
-        is_finished_ = tail_.may_have_producers = true;
+        is_finished_ = has_unread_batches_ = true;
         break;
       }
       if (tail_.timestamp < 0) tail_.timestamp = each->max_timestamp;
       if (bytes_ < kTailBytesMax && newest_.size() < kTailSegmentsMax) {
         newest_.push_back(*each);
-        bytes_ += each->bytes;
+        // The last bytes of a truncated segment are not part of the log.
+        if (each->end == each->name.end) bytes_ += each->bytes;
       } else {
-        tail_.may_have_producers = true;
+        has_unread_batches_ = true;
       }
       if (Status status = add_aborted(*each); !status) return status;
     }
@@ -62,7 +64,7 @@ class TailReader {
     if (!entries) return entries.error();
     for (const AbortedEntry& entry : *entries) {
       if (entry.first_offset >= segment.end) continue;
-      tail_.may_have_producers = true;
+      tail_.may_have_transactions = true;
       // An entry from before an earlier boundary names a lost marker, which that has replaced.
       if (entry.last_offset < segment.end) {
         ended_.emplace(entry.producer_id, entry.first_offset);
@@ -79,7 +81,7 @@ class TailReader {
   // Returns the position of a batch that has about `skipped` bytes before it.
   Result<int64_t> position_after(const RemoteSegment& segment, int64_t skipped) {
     if (skipped <= 0) return int64_t{0};
-    tail_.may_have_producers = true;
+    has_unread_batches_ = true;
     const auto content = read_remote_index(store_, folder_, segment, remote_layout::kIndex);
     if (!content) return content.error();
     const auto index = OffsetIndex::decode(bytes_of(*content), segment.bytes);
@@ -102,12 +104,21 @@ class TailReader {
       if (status) continue;
       if (!is_damage(status.code())) return status;
       trace = {};
-      tail_.may_have_producers = true;
+      has_unread_batches_ = true;
     }
-    tail_.may_have_producers |= trace.has_producer_ids;
+    tail_.may_have_transactions |= trace.has_transactions;
     for (const auto& [id, transaction] : trace.open)
       open_.try_emplace(id, transaction).first->second.producer_epoch = transaction.producer_epoch;
     return {};
+  }
+
+  // A segment has a transaction index, if only an empty one, when a transaction is open at its end.
+  Status find_txn_index() {
+    return store_.list({remote_layout::segments_folder(folder_), ""},
+                       [&](const ListedObject& each) {
+                         tail_.may_have_transactions = each.key.ends_with(remote_layout::kTxnIndex);
+                         return !tail_.may_have_transactions;
+                       });
   }
 
   ObjectStore& store_;
@@ -115,6 +126,7 @@ class TailReader {
   const Offset end_;
   RemoteLogTail tail_;
   bool is_finished_ = false;
+  bool has_unread_batches_ = false;
   RemoteSegments newest_;  // the segments whose batches are read
   int64_t bytes_ = 0;      // of those
   std::map<ProducerId, UnendedTransaction> open_;

@@ -13,8 +13,8 @@ struct RemoteLogTail {
   // It has all open transactions that were aborted later, because the transaction indexes list
   // those. Of the committed ones, it has those with a batch in the last 32 MiB.
   std::vector<UnendedTransaction> open;
-  // It is false only if all batches were read, and none has a producer id.
-  bool may_have_producers = false;
+  // If it is false, no transaction is open. It is false for a log that has never had one.
+  bool may_have_transactions = false;
   int64_t timestamp = -1;  // the largest one of the last segment that has any
 };
 

@@ -131,8 +131,11 @@ struct Manifest {
   // The id of the store from which a restore has copied it. It is empty once a leader has written
   // it.
   std::string copied_from;
+  LeaderEpoch truncated_in;  // the last leader epoch that ended with the truncation of a mirror
 
   bool empty() const { return pages.empty() && segments.empty(); }
+  // True if the upload must not extend the log, because it is older than a truncation.
+  bool has_abandoned(const RemoteName& upload) const { return upload.leader_epoch <= truncated_in; }
   int64_t bytes() const;
   int64_t segment_count() const;
   // See protocol/base/invariants.h. They hold for every manifest that Quokka has written.

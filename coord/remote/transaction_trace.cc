@@ -10,7 +10,7 @@ void TransactionTrace::add(const BatchView& batch) {
     has_reset = true;
   }
   if (!batch.has_producer_id()) return;
-  has_producer_ids = true;
+  has_transactions |= batch.is_transactional();
   const ProducerId id = batch.producer_id();
   if (const std::optional<EndTransactionMarker> marker = read_end_transaction_marker(batch)) {
     const bool is_abort = marker->type == ControlRecordType::ABORT;

@@ -26,7 +26,7 @@ struct TransactionTrace {
   // those that have none.
   std::map<ProducerId, Marker> first_markers;
   bool has_reset = false;
-  bool has_producer_ids = false;
+  bool has_transactions = false;
 };
 
 }  // namespace quokka

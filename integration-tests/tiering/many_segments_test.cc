@@ -84,11 +84,10 @@ TEST(ManyRemoteSegments, AddLessThanASecondAnd20MegabytesToTheStart) {
   cluster.stop_broker(1);
   write_manifest(root + "/" + folder);
   std::filesystem::remove_all(cluster.data_directory(1) + "/years-0");
-  // The first start is a restore. It reads all pages, and adds a producer boundary.
+  // The first start is a restore. It reads all pages.
   const StartCost restoring = start(cluster, *store, folder);
   const auto serves_all = [&] {
-    return KafkaAdmin(cluster.bootstrap()).watermarks("years") ==
-           std::pair(int64_t{0}, kSegments + 1);
+    return KafkaAdmin(cluster.bootstrap()).watermarks("years") == std::pair(int64_t{0}, kSegments);
   };
   ASSERT_TRUE(eventually_slowly(60'000, serves_all));
   cluster.stop_broker(1);

@@ -7,7 +7,8 @@
 namespace quokka {
 
 ProducerBoundary build_producer_boundary(std::vector<UnendedTransaction> open, Offset base,
-                                         LeaderEpoch leader_epoch, int64_t timestamp_ms) {
+                                         LeaderEpoch leader_epoch, int64_t timestamp_ms,
+                                         bool has_reset) {
   ProducerBoundary boundary{{}, base, {}};
   const auto add = [&](std::vector<uint8_t> batch) {
     patch_base_offset(batch, boundary.end);
@@ -26,7 +27,7 @@ ProducerBoundary build_producer_boundary(std::vector<UnendedTransaction> open, O
     const Offset stable = i + 1 < open.size() ? open[i + 1].first_offset : boundary.end;
     boundary.aborted.push_back({each.producer_id, each.first_offset, marker, stable});
   }
-  add(write_producer_reset(timestamp_ms));
+  if (has_reset) add(write_producer_reset(timestamp_ms));
   return boundary;
 }
 

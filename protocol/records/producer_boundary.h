@@ -1,6 +1,6 @@
 // The batches that end all producer state of a log whose producers are gone, as after a restore.
 //
-//   boundary := transaction_marker* producer_reset
+//   boundary := transaction_marker* producer_reset?
 //
 // The boundary is part of the log, so every replica derives the same state from it, whether it
 // copies the log, recovers it or recalls it. Apache Kafka applies the markers and skips the reset.
@@ -26,9 +26,10 @@ struct ProducerBoundary {
   std::vector<AbortedEntry> aborted;  // for the transaction index
 };
 
-// The boundary takes one offset for each transaction, and one more. `open` must have all
+// The boundary takes one offset for each transaction, and one for the reset. `open` must have all
 // transactions that are to be aborted, because the reset commits the others.
 ProducerBoundary build_producer_boundary(std::vector<UnendedTransaction> open, Offset base,
-                                         LeaderEpoch leader_epoch, int64_t timestamp_ms);
+                                         LeaderEpoch leader_epoch, int64_t timestamp_ms,
+                                         bool has_reset = true);
 
 }  // namespace quokka

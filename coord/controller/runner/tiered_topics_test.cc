@@ -2,6 +2,7 @@
 #include "coord/controller/runner/testing/runner_harness.h"
 #include "coord/remote/layout.h"
 #include "coord/znodes/znode_access.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka {
 namespace {
@@ -78,7 +79,7 @@ TEST(TieredTopics, ARestoredTopicStartsInItsEpochWheneverTheControllerFails) {
   for (int steps = 0; was_busy; ++steps) {
     TieredRunners cluster;
     was_busy = cluster.fail_over_after(steps);
-    EXPECT_EQ(cluster.state("t", 0).leader_epoch, LeaderEpoch(70)) << steps;
+    EXPECT_EQ(cluster.state("t", 0).leader_epoch, LeaderEpoch(kEpochsPerEra + 70)) << steps;
   }
 }
 
