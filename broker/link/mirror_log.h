@@ -20,20 +20,30 @@ struct MirrorFacts {
   bool has_open_transactions = false;
   WallTime modified;
   int64_t largest_timestamp = -1;  // in the active segment
+  // The whole log is committed, the ISR is large enough, and no member has a longer log.
+  bool is_replicated = false;
+  // Every follower in the ISR has fetched in this leader epoch without diverging.
+  bool has_checked_followers = false;
+  bool is_under_min_isr = false;
+  bool has_transactions = false;  // see ProducerStates::has_seen_transactions
+  Offset compacted_end{0};        // Compaction may have removed records below it.
 };
 MirrorFacts facts_of(Partition& replica);
 
 struct Seal {
-  Offset at, end;  // of the producer boundary
+  Offset at, end;  // of the producer boundary, which may be empty
   std::vector<ForcedAbort> aborted;
+  // The caller must request the next era, and seal the log again in that leader epoch.
+  bool needs_era = false;
 };
 
 // A view of a replica that this broker leads in one leader epoch. Its methods fail once that has
-// ended. Any thread may hold a copy.
+// ended. After a seal, only a view that is made later can append or truncate. Any thread may hold a
+// copy.
 class MirrorLog {
  public:
   MirrorLog(PartitionPtr replica, LeaderEpoch epoch)
-      : replica_(std::move(replica)), epoch_(epoch) {}
+      : replica_(std::move(replica)), epoch_(epoch), seals_(replica_->log()->seals) {}
 
   const PartitionPtr& replica() const { return replica_; }
   LeaderEpoch epoch() const { return epoch_; }
@@ -49,23 +59,29 @@ class MirrorLog {
   // zero, so a new producer's batches could otherwise pass for duplicates.
   // The boundary has the timestamp `promoted_at`. A later leader recognizes it by that, and reports
   // the same end of the mirrored records and the same aborted transactions.
-  Result<Seal> seal(WallTime promoted_at, WallTime now) const;
+  // Without `uses_era`, or if no era is left, a control record resets the producers.
+  Result<Seal> seal(WallTime promoted_at, WallTime now, bool uses_era) const;
 
   // --- These run on the pool.
-  // Returns the first batch that ends above `offset`.
-  Result<std::optional<BatchPrint>> print_at(Offset offset) const;
+  // See read_local_batches().
+  Result<std::vector<uint8_t>> read(Offset from, int32_t bytes_max) const;
   // Copies the records from `offset` on to a stray directory, and removes them. The replica stops
   // leading before that, also if it then fails, and needs a new leader epoch: an epoch must never
   // have two different records at one offset.
-  // It fails unless the log still ends at `end`, as after a promotion.
+  // Uploaded records stay in a superseded manifest. The log may end below `offset` afterwards.
+  // It fails unless the log still ends at `end`.
   Status set_aside(Offset offset, Offset end, LogDirectories& directories, WallTime now) const;
 
  private:
   // Returns the offset to which the log can be truncated, which may be lower.
   Result<Offset> plan_truncation(Offset offset) const;
+  Result<RemotePrefix> truncate_remote(Offset offset, bool is_dry_run) const;
+  Status truncate_local(RemotePrefix kept, Offset end, WallTime now) const;
+  bool is_sealed() const;
 
   PartitionPtr replica_;
   LeaderEpoch epoch_;
+  uint32_t seals_;
 };
 
 }  // namespace quokka::links

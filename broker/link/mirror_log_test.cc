@@ -4,8 +4,10 @@
 #include <gtest/gtest.h>
 
 #include "broker/link/fetch_budget.h"
-#include "broker/replica/testing/partition_for_test.h"
+#include "broker/remote/remote_truncation.h"
+#include "broker/remote/testing/tiered_broker.h"
 #include "protocol/records/producer_boundary.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka::links::mirror_log_test {
 namespace {
@@ -14,15 +16,28 @@ using testing::batch_of;
 using testing::kOne;
 using testing::leader_batches;
 
+MirrorLog lead_alone(testing::ReplicasOnMemory& on, int32_t epoch) {
+  PartitionRole role = testing::ReplicasOnMemory::role(kOne, epoch, {kOne});
+  role.replicas = {kOne};
+  on.table->become({{testing::kPartition, on.topic_id, on.registration, role}});
+  return {on.partition(), LeaderEpoch(epoch)};
+}
+
+testing::BatchSpec first_of(int64_t producer, bool is_transactional) {
+  return {.producer_id = ProducerId(producer),
+          .producer_epoch = ProducerEpoch(0),
+          .base_sequence = 0,
+          .transactional = is_transactional,
+          .leader_epoch = LeaderEpoch(1)};
+}
+
+BatchToAppend commit_of(int64_t producer) {
+  return testing::marker_to_append(ProducerId(producer), ProducerEpoch(0), false);
+}
+
 class MirrorLogTest : public ::testing::Test {
  protected:
-  MirrorLog lead(int32_t epoch) {
-    PartitionRole role = testing::ReplicasOnMemory::role(kOne, epoch, {kOne});
-    role.replicas = {kOne};
-    replicas_.table->become(
-        {{testing::kPartition, replicas_.topic_id, replicas_.registration, role}});
-    return {replicas_.partition(), LeaderEpoch(epoch)};
-  }
+  MirrorLog lead(int32_t epoch) { return lead_alone(replicas_, epoch); }
   void set_mirrored(bool is_mirrored) const {
     replicas_.table->mirrors().set(is_mirrored ? MirroredTopics::Links{{replicas_.topic_id, "east"}}
                                                : MirroredTopics::Links());
@@ -47,12 +62,89 @@ TEST_F(MirrorLogTest, OnlyTheLinkWritesToAMirror) {
   EXPECT_FALSE(log.append(Offset(3), leader_batches(3, 1, 1), now_).ok());
 }
 
-TEST_F(MirrorLogTest, RecoveryKeepsTheOffsetOfAFirstBatchThatLooksLikeAFlippedBit) {
-  ASSERT_TRUE(lead(1).append(Offset(1024), leader_batches(1024, 1, 1), now_).ok());
+TEST_F(MirrorLogTest, M3AFencedTopicTakesOnlyMarkers) {
+  lead(1);
+  Partition& partition = *replicas_.partition();
+  const auto end_transaction = [&] {
+    return append_one(partition, {commit_of(1), LeaderEpoch(1), AppendOrigin::COORDINATOR}).code();
+  };
+  replicas_.table->mirrors().set({}, {{replicas_.topic_id, "east"}});
+  EXPECT_NE(replicas_.produce().error().message.find("quokka link unfence"), std::string::npos);
+  EXPECT_EQ(replicas_.append(LeaderEpoch(1)).code(), ErrorCode::POLICY_VIOLATION);
+  EXPECT_EQ(partition.delete_records(Offset(0)).code(), ErrorCode::POLICY_VIOLATION);
+  EXPECT_FALSE(partition.state().is_mirror);
+  EXPECT_EQ(end_transaction(), ErrorCode::NONE);
+  set_mirrored(true);
+  EXPECT_EQ(end_transaction(), kTopicIsMirror);
+}
+
+TEST_F(MirrorLogTest, M2RecoveryKeepsAGapThatLooksLikeAFlippedBit) {
+  const MirrorLog log = lead(1);
+  ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 2, 1), now_).ok());
+  ASSERT_TRUE(log.append(Offset(2), leader_batches(3, 1, 1), now_).ok());
   replicas_.restart(false);
-  const auto print = lead(2).print_at(Offset(1024));
-  ASSERT_TRUE(print.ok());
-  EXPECT_EQ(print->value_or(BatchPrint()).base, Offset(1024));
+  EXPECT_EQ(lead(2).read(Offset(2), 1).value(), leader_batches(3, 1, 1));
+}
+
+TEST_F(MirrorLogTest, AReadReturnsWholeBatchesFromTheLogStartOn) {
+  const MirrorLog log = lead(1);
+  ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
+  log.raise_start(Offset(1));
+  EXPECT_EQ(log.read(Offset(0), 3 * testing::kBatchBytes - 1).value(), leader_batches(1, 2, 1));
+  EXPECT_TRUE(log.read(Offset(9), 1000).value().empty());
+}
+
+TEST_F(MirrorLogTest, SkippedOffsetsGetNoRecords) {
+  ASSERT_TRUE(lead(1).append(Offset(100), {}, now_).ok());
+  replicas_.restart(false);
+  const std::vector<uint8_t> batches = lead(2).read(Offset(0), 1000).value();
+  EXPECT_EQ(facts().log_end, Offset(100));
+  for (BatchCursor cursor(batches); const auto batch = cursor.next();)
+    EXPECT_EQ(batch->records_count(), 0);
+}
+
+TEST_F(MirrorLogTest, ALogIsReplicatedOnceTheIsrHasFetchedAtItsEndInThisEpoch) {
+  ASSERT_TRUE(lead(1).append(Offset(0), leader_batches(0, 3, 1), now_).ok());
+  replicas_.become(kOne, 2, {kOne, testing::kTwo});
+  ASSERT_TRUE(replicas_.fetch_as(testing::kTwo, 4, {}, 1)->diverging);
+  EXPECT_FALSE(facts().has_checked_followers || facts().is_replicated);
+  ASSERT_TRUE(replicas_.fetch_as(testing::kTwo, 2, {}, 1));
+  EXPECT_TRUE(facts().has_checked_followers && !facts().is_replicated);
+  ASSERT_TRUE(replicas_.fetch_as(testing::kTwo, 3, {}, 1));
+  EXPECT_TRUE(facts().is_replicated);
+  LogConfig config;
+  config.min_insync_replicas = 3;
+  replicas_.set_config(config);
+  EXPECT_TRUE(facts().is_under_min_isr && !facts().is_replicated);
+}
+
+TEST_F(MirrorLogTest, ANewEraResetsTheProducersEvenIfTheirBatchesAreDeleted) {
+  const MirrorLog log = lead(1);
+  ASSERT_TRUE(log.append(Offset(0), batch_of(first_of(5, false)), now_).ok());
+  log.raise_start(Offset(1));
+  EXPECT_TRUE(log.seal(now_, now_, true)->needs_era);
+  for (const int32_t epoch : {2, 3}) {
+    EXPECT_FALSE(lead(kEpochsPerEra + epoch).seal(now_, now_, true)->needs_era);
+    EXPECT_TRUE(replicas_.partition()->producers()->empty());
+    EXPECT_EQ(facts().log_end, Offset(1));
+    EXPECT_FALSE(facts().has_transactions);
+    replicas_.restart(false);
+  }
+}
+
+TEST_F(MirrorLogTest, TheLastEraEndsWithARecord) {
+  const MirrorLog log = lead(kEraMax * kEpochsPerEra);
+  ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 1, log.epoch().value), now_).ok());
+  EXPECT_FALSE(log.seal(now_, now_, true)->needs_era);
+  EXPECT_EQ(facts().log_end, Offset(2));
+}
+
+TEST_F(MirrorLogTest, M7ALateFetchSparesAPromotedLog) {
+  const MirrorLog log = lead(1);
+  EXPECT_FALSE(log.seal(now_, now_, true)->needs_era);
+  EXPECT_FALSE(log.append(Offset(0), leader_batches(0, 1, 1), now_).ok());
+  EXPECT_TRUE(
+      MirrorLog(log.replica(), log.epoch()).append(Offset(0), leader_batches(0, 1, 1), now_).ok());
 }
 
 TEST_F(MirrorLogTest, TheFirstRecordAboveOffsetZeroBeginsASegment) {
@@ -79,7 +171,7 @@ TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
   open.transactional = true;
   open.base_offset = Offset(1);
   ASSERT_TRUE(log.append(Offset(1), batch_of(open), now_).ok());
-  const Result<Seal> seal = log.seal(now_, now_);
+  const Result<Seal> seal = log.seal(now_, now_, false);
   ASSERT_TRUE(seal.ok());
   EXPECT_EQ(seal->at, Offset(2));
   EXPECT_EQ(seal->aborted, (std::vector<ForcedAbort>{{testing::kPartition.partition.value, 6, 1}}));
@@ -94,7 +186,7 @@ TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
   EXPECT_EQ(produced->result.base_offset, seal->end);
 }
 
-TEST_F(MirrorLogTest, ALaterLeaderReportsTheBoundaryThatAnEarlierOneBegan) {
+TEST_F(MirrorLogTest, M6ALaterLeaderReportsTheBoundaryThatAnEarlierOneBegan) {
   const MirrorLog log = lead(1);
   for (const int64_t id : {0, 1, 2}) {
     testing::BatchSpec open{.producer_id = ProducerId(id), .producer_epoch = ProducerEpoch(0)};
@@ -104,21 +196,23 @@ TEST_F(MirrorLogTest, ALaterLeaderReportsTheBoundaryThatAnEarlierOneBegan) {
     open.base_offset = Offset(id);
     ASSERT_TRUE(log.append(Offset(id), batch_of(open), now_).ok());
   }
-  const auto append_abort = [&](int64_t id, int64_t timestamp_ms) {
-    const ProducerBoundary boundary =
-        build_producer_boundary({{ProducerId(id), ProducerEpoch(0), Offset(id)}}, facts().log_end,
-                                LeaderEpoch(1), timestamp_ms);
-    const size_t marker_bytes = BatchCursor(boundary.batches).next().value().size();
-    return log.append(facts().log_end, Bytes(boundary.batches).first(marker_bytes), now_);
+  const auto append_abort = [&](int64_t id, int32_t coordinator_epoch) {
+    const ProducerBoundary boundary = build_producer_boundary(
+        {{ProducerId(id), ProducerEpoch(0), Offset(id), true, coordinator_epoch}}, facts().log_end,
+        LeaderEpoch(1), now_.ms, false);
+    return log.append(facts().log_end, boundary.batches, now_);
   };
   // The source has aborted one transaction, and one marker of the first boundary was replicated.
-  ASSERT_TRUE(append_abort(0, now_.ms - 1).ok());
-  ASSERT_TRUE(append_abort(1, now_.ms).ok());
+  ASSERT_TRUE(append_abort(0, 0).ok());
+  ASSERT_TRUE(append_abort(1, -1).ok());
   const int32_t index = testing::kPartition.partition.value;
-  for (const int32_t epoch : {2, 3}) {
+  for (const int32_t epoch : {2, 3, kEpochsPerEra + 4}) {
     replicas_.restart(false);
-    const Result<Seal> seal = lead(epoch).seal(now_, WallTime{now_.ms + epoch});
+    const Result<Seal> seal = lead(epoch).seal(now_, WallTime{now_.ms + epoch}, true);
     ASSERT_TRUE(seal.ok());
+    EXPECT_EQ(seal->needs_era, epoch < kEpochsPerEra);
+    EXPECT_EQ(seal->end, Offset(6));
+    EXPECT_TRUE(facts().has_transactions);
     EXPECT_EQ(seal->at, Offset(4));
     EXPECT_EQ(seal->aborted, (std::vector<ForcedAbort>{{index, 1, 1}, {index, 2, 2}}));
   }
@@ -139,7 +233,7 @@ TEST_F(MirrorLogTest, AFullDiskStopsTheCopyButNotThePromotion) {
   }
   EXPECT_EQ(appended.code(), ErrorCode::KAFKA_STORAGE_ERROR);
   EXPECT_GT(replicas_.disk.space("/data")->free_bytes, 200'000);
-  EXPECT_TRUE(log.seal(now_, now_).ok());
+  EXPECT_TRUE(log.seal(now_, now_, false).ok());
 }
 
 TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
@@ -153,12 +247,12 @@ TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
   EXPECT_EQ(facts().high_watermark, Offset(4));
 }
 
-TEST_F(MirrorLogTest, AQueuedTruncationSparesAPromotedLog) {
+TEST_F(MirrorLogTest, M7AQueuedTruncationSparesAPromotedLog) {
   const MirrorLog log = lead(1);
   ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
-  ASSERT_TRUE(log.seal(now_, now_).ok());
+  ASSERT_TRUE(log.seal(now_, now_, true).ok());
   EXPECT_FALSE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
-  EXPECT_EQ(facts().log_end, Offset(6));
+  EXPECT_EQ(facts().log_end, Offset(5));
   EXPECT_TRUE(replicas_.produce().ok());
 }
 
@@ -169,6 +263,107 @@ TEST_F(MirrorLogTest, ATruncationWaitsForAllReplicas) {
   EXPECT_FALSE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
   EXPECT_EQ(facts().log_end, Offset(5));
   EXPECT_EQ(facts().role.role, RoleState::Role::leader);
+}
+
+struct TieredMirror : testing::TieredCluster {
+  // A new leader then compares its log with the remote one before it leads.
+  TieredMirror() { a.configure(&LogConfig::quokka_remote_leader_wait_ms, 1000); }
+
+  void mirror_on(testing::TieredBroker& broker, int32_t epoch) const {
+    broker.on.table->mirrors().set({{a.on.topic_id, "east"}});
+    broker.lead(epoch);
+    broker.settle();
+  }
+  Status set_aside(int64_t offset) const {
+    return mirror.set_aside(Offset(offset), a.on.log_end(), *a.on.directories, testing::kNow);
+  }
+
+  const MirrorLog mirror = lead_alone(a.on, 1);
+};
+struct TieredMirrorTest : ::testing::Test, TieredMirror {};
+
+TEST_F(TieredMirrorTest, M4UploadedRecordsStayInTheStoreButNotInTheLog) {
+  for (const int64_t cut : {0, 6, 8, 13, 17}) {
+    SCOPED_TRACE(cut);
+    TieredMirror site;
+    site.b.follow(1);
+    site.a.configure(&LogConfig::local_retention_bytes, 6 * testing::kBatchBytes);
+    site.produce(18);
+    site.a.settle();
+    site.b.settle();
+    ASSERT_EQ(site.a.facts().local_start, Offset(12));
+    const std::vector<std::string> uploaded = site.keys(".log");
+    ASSERT_TRUE(site.set_aside(cut).ok());
+    site.a.restart();
+    site.mirror_on(site.a, 2);
+    ASSERT_EQ(site.a.on.log_end(), Offset(cut));
+    const MirrorLog next(site.a.on.partition(), LeaderEpoch(2));
+    ASSERT_TRUE(next.append(Offset(cut), leader_batches(cut, 20, 2), testing::kNow).ok());
+    site.a.settle();
+    site.b.follow(2);
+    site.b.replicate(site.a);
+    site.mirror_on(site.b, 3);
+    const auto batches = site.b.consume();
+    EXPECT_EQ(std::ssize(batches), cut + 20);
+    for (const auto& [offset, batch] : batches)
+      EXPECT_EQ(BatchView(bytes_of(batch)).leader_epoch().value, offset < cut ? 1 : 2);
+    EXPECT_EQ(site.manifest().superseded.size(), cut < 16 ? 1U : 0U);
+    EXPECT_TRUE(std::ranges::includes(site.keys(".log"), uploaded));
+  }
+}
+
+TEST_F(TieredMirrorTest, AnInterruptedTruncationLosesNothing) {
+  for (const int64_t cut : {0, 6}) {
+    TieredMirror site;
+    site.a.produce(18);
+    site.a.settle();
+    site.disturb("", "manifest.json");
+    EXPECT_FALSE(site.set_aside(cut).ok());
+    EXPECT_EQ(site.a.facts().role, RoleState::Role::leader);
+    site.heal();
+    ASSERT_TRUE(truncate_remote_log(site.a.parts->context, *site.mirror.replica(), LeaderEpoch(1),
+                                    Offset(cut), false));
+    site.a.restart();
+    site.mirror_on(site.a, 2);
+    EXPECT_EQ(site.a.consume().size(), 18U);
+  }
+}
+
+TEST_F(TieredMirrorTest, M4AnUnlistedUploadDoesNotBringTheRecordsBack) {
+  a.produce(5);
+  a.settle();
+  a.produce(4);
+  disturb("put_if", "manifest.json");
+  ASSERT_FALSE(a.work().ok());
+  heal();
+  ASSERT_EQ(keys(".log").size(), 2U);
+  ASSERT_TRUE(set_aside(6).ok());
+  mirror_on(a, 2);
+  EXPECT_EQ(a.on.log_end(), Offset(6));
+}
+
+TEST_F(TieredMirrorTest, M4AnUploadedTransactionThatIsOpenAtTheForkIsCopiedAgain) {
+  a.produce(1);
+  for (const int64_t id : {1, 2}) a.produce(1, first_of(id, true));
+  a.produce(1);
+  for (const int64_t id : {1, 2}) ASSERT_TRUE(a.append(commit_of(id)));
+  a.settle();
+  ASSERT_TRUE(set_aside(5).ok());
+  mirror_on(a, 2);
+  EXPECT_EQ(a.on.log_end(), Offset(2));
+  EXPECT_EQ(a.facts().last_stable_offset, Offset(1));
+}
+
+TEST_F(TieredMirrorTest, M5AFailoverAfterTheLossOfTheLocalLogReportsAnIncompleteTransaction) {
+  a.produce(1, first_of(7, true));
+  a.produce(4);
+  ASSERT_TRUE(a.append(commit_of(7)));
+  a.settle();
+  mirror_on(b, 2);
+  EXPECT_EQ(b.facts().last_stable_offset, Offset(0));
+  for (const int32_t epoch : {3, kEpochsPerEra + 4})
+    EXPECT_EQ(lead_alone(b.on, epoch).seal(testing::kNow, testing::kNow, true)->aborted,
+              (std::vector<ForcedAbort>{{0, 7, 0}}));
 }
 
 TEST(FetchBudget, HoldsTheThrottleAndSharesTheMemory) {
