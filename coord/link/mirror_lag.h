@@ -25,7 +25,8 @@ class MirrorLag {
   void on_source_end(Offset source_end, Offset position, MonoTime now) {
     source_end_ = source_end;
     seen_at_ = now = std::max(now, seen_at_);
-    if (goal_.value < 0) {
+    // A source that was truncated may never reach the goal again.
+    if (goal_.value < 0 || source_end < goal_) {
       goal_ = source_end;
       goal_seen_at_ = now;
     }
