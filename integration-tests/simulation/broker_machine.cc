@@ -203,6 +203,10 @@ void BrokerMachine::hold_heartbeats(bool are_held) {
   if (alive_) alive_->server->hold_heartbeats(are_held);
 }
 
+void BrokerMachine::throttle_links(Duration span) {
+  if (alive_) alive_->server->throttle_links_until(around_.agenda.now() + span);
+}
+
 void BrokerMachine::expire_session() {
   if (alive_ && alive_->session != nullptr && alive_->session->session_id() != 0) around_.zookeeper.expire(alive_->session->session_id());
 }

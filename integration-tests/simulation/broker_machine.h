@@ -49,6 +49,8 @@ class BrokerMachine {
   void pause(Duration span);
   // See BrokerServer::hold_heartbeats. No effect while down.
   void hold_heartbeats(bool are_held);
+  // See BrokerServer::throttle_links_until. No effect while down.
+  void throttle_links(Duration span);
   void step_clock(int64_t by_ms) { machine_.clock_offset_ms += by_ms; }
 
   // ZooKeeper. No effect while down.

@@ -9,12 +9,24 @@
 #include "broker/net/request_order.h"
 #include "protocol/base/log.h"
 #include "protocol/messages/api_table.h"
+#include "protocol/messages/fetch.h"
+#include "protocol/wire/reader.h"
+#include "protocol/wire/writer.h"
 
 namespace quokka::simulation {
 
 namespace {
 
-constexpr Duration kStopDeadline = Duration::seconds(10);
+constexpr Duration kStopDeadline = Duration::seconds(10), kThrottleTime = Duration::millis(400);
+
+Response throttled_response(Call& fetch) {
+  Arena arena(1 << 20);
+  const FetchRequest request = decode<FetchRequest>(fetch.body(), fetch.version(), arena).value();
+  FetchResponse response;
+  response.throttle_time_ms = static_cast<int32_t>(fetch.throttled().to_millis());
+  response.session_id = request.session_epoch > 0 ? request.session_id : 0;
+  return {encode(response, fetch.version()).value(), {}};
+}
 
 }  // namespace
 
@@ -33,6 +45,7 @@ struct BrokerServer::Exchange {
   MonoTime arrived{};
   std::shared_ptr<HandlerState> state;
   bool is_follower = false;
+  bool gets_empty_response = false;
 };
 
 class BrokerServer::Connection : public std::enable_shared_from_this<Connection> {
@@ -144,7 +157,13 @@ class BrokerServer::ServedCall final : public Call {
   Peer& peer() override { return exchange_->peer; }
   Loop& loop() override { return *exchange_->loop; }
   MonoTime arrived() const override { return exchange_->arrived; }
+  void throttle(Duration time) override { throttled_ = std::max(throttled_, time); }
+  Duration throttled() const override { return throttled_; }
   void answer(Response response) override {
+    if (exchange_->gets_empty_response) {
+      throttled_ = kThrottleTime;
+      response = throttled_response(*this);
+    }
     on_response_(*this, response);
     settle({Connection::Outcome::Kind::answer, std::move(response)});
   }
@@ -181,6 +200,7 @@ class BrokerServer::ServedCall final : public Call {
 
   const std::shared_ptr<Exchange> exchange_;
   const OnResponse& on_response_;
+  Duration throttled_;
   bool settled_ = false;
 };
 
@@ -199,6 +219,9 @@ void BrokerServer::Connection::cut_frames() {
     exchange->connection = weak_from_this();
     exchange->loop = &loop_;
     exchange->arrived = loop_.now();
+    exchange->gets_empty_response = loop_.now() < server_.throttled_until_ &&
+                                    head->api_key == static_cast<int16_t>(ApiKey::FETCH) &&
+                                    head->client_id.starts_with("quokka-link-");
     exchange->peer.address = peer_;
     exchange->peer.connected_at = connected_at_;
     // Simulated clients send no ApiVersions request.

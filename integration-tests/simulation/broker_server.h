@@ -30,6 +30,8 @@ class BrokerServer final : public CallSource {
   void stop(Task done) override;
   // While they are held, PeerHeartbeat requests wait on their connections, and all other requests are served.
   void hold_heartbeats(bool are_held);
+  // Until then, the fetches of links get the empty responses that Kafka sends above a quota.
+  void throttle_links_until(MonoTime end) { throttled_until_ = end; }
 
  private:
   class Connection;
@@ -48,6 +50,7 @@ class BrokerServer final : public CallSource {
   const ServedKeys served_;
   ServedKeys admitted_;
   bool holds_heartbeats_ = false;
+  MonoTime throttled_until_{};
   std::string inter_broker_;
   CallHandler* handler_ = nullptr;
   size_t next_loop_ = 0;

@@ -1,5 +1,5 @@
 // simulate FIRST-LAST [--trace] [--only FAULT] [--seconds N]: runs seeds in two processes, says nothing of those that hold, and sums up at the end. A seed that
-// does not hold ends it with the command that plays it again. With --links, each seed simulates two linked clusters, in one process.
+// does not hold ends it with the command that plays it again. With --links, each seed simulates linked clusters, in one process.
 // With --restores, each seed restores ZooKeeper from a backup, also in one process, and with --cuts it draws graphs of network cuts.
 #include <sys/wait.h>
 #include <unistd.h>
@@ -15,6 +15,7 @@
 
 #include "integration-tests/simulation/cut_world.h"
 #include "integration-tests/simulation/link/link_world.h"
+#include "integration-tests/simulation/link/site_world.h"
 #include "integration-tests/simulation/restore/restore_world.h"
 #include "integration-tests/simulation/world.h"
 #include "protocol/base/log.h"
@@ -189,7 +190,10 @@ int main(int argc, char** argv) {
   set_log_level(options.run.trace ? LogLevel::info : LogLevel::off);
   const bool trace = options.run.trace;
   if (options.links)
-    return run_in_one_process(options, "LINKS", [trace](uint64_t seed) { return run_link_seed({.seed = seed, .trace = trace, .restores = seed % 7 == 0}); });
+    return run_in_one_process(options, "LINKS", [trace](uint64_t seed) {
+      if (seed % 25 != 0) return run_site_seed(seed, trace);
+      return run_link_seed({.seed = seed, .trace = trace, .restores = seed % 7 == 0});
+    });
   if (options.restores) return run_in_one_process(options, "RESTORES", [trace](uint64_t seed) { return run_restore_seed({.seed = seed, .trace = trace}); });
   if (options.cuts) return run_in_one_process(options, "CUTS", [trace](uint64_t seed) { return run_cut_seed(seed, trace); });
   int ends[2];

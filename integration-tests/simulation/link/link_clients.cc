@@ -27,6 +27,7 @@ void LinkTool::run(links::LinkCommand command) {
 }
 
 void LinkTool::show_status() {
+  result_.reset();
   loop_.post([this] { find_controller(); });
 }
 
@@ -37,7 +38,8 @@ void LinkTool::find_controller() {
   auto on_metadata = [this](const Result<Answer<MetadataResponse>>& response) {
     const int controller = response ? response->message.controller_id.value : -1;
     if (controller < 0) return on_report(Error{ErrorCode::NOT_CONTROLLER, "No controller."});
-    const std::string json = command_ ? json_of(*command_) : json_of(links::LinkQuery{kLinkName});
+    const std::string json = command_ ? json_of(*command_) : json_of(links::LinkQuery());
+    asked_at_ = loop_.now();
     if (command_) {
       AlterPartitionReassignmentsRequest command;
       command.link_command = bytes_of(json);

@@ -24,6 +24,8 @@ class LinkTool final : public Client {
   // It is set once the tool has ended.
   const std::optional<Result<links::LinksReport>>& result() const { return result_; }
   const std::string& waits_for() const { return waits_for_; }
+  // When the last request was sent. The result is not older.
+  MonoTime asked_at() const { return asked_at_; }
 
  private:
   void find_controller();
@@ -34,6 +36,7 @@ class LinkTool final : public Client {
   std::optional<links::LinkCommand> command_;
   std::optional<Result<links::LinksReport>> result_;
   std::string waits_for_;
+  MonoTime asked_at_{};
 };
 
 struct LinkPorts {

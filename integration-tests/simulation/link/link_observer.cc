@@ -8,6 +8,7 @@
 #include "coord/link/link_znode.h"
 #include "protocol/base/crc32c.h"
 #include "protocol/records/control_record.h"
+#include "protocol/records/producer_era.h"
 
 namespace quokka::simulation {
 namespace {
@@ -16,7 +17,8 @@ using links::MirrorState;
 
 constexpr size_t kLeaderEpochEnd = 16;
 
-// Visits the batches that end in (from, end].
+}  // namespace
+
 void visit_batches(const Partition& replica, Offset from, Offset end,
                    const std::function<void(const BatchView&)>& visit) {
   const PartitionLog& shared = *replica.log();
@@ -40,8 +42,6 @@ void visit_batches(const Partition& replica, Offset from, Offset end,
     if (from == before) return;
   }
 }
-
-}  // namespace
 
 Status visit_committed(Partition& replica, const std::function<void(const RecordView&)>& visit) {
   const Partition::State state = replica.state();
@@ -76,6 +76,7 @@ LinkObserver::Batch::Batch(const BatchView& view)
       crc(crc32c(view.bytes().subspan(kLeaderEpochEnd))),
       producer(view.producer_id()),
       timestamp(view.max_timestamp_ms()),
+      era(era_of(view.leader_epoch())),
       is_control(view.is_control()),
       is_reset(is_producer_reset(view)) {
   const auto marker = is_control ? read_end_transaction_marker(view) : std::nullopt;
@@ -152,6 +153,11 @@ void LinkObserver::on_mirror_stored(Side& side, const TopicPartition& partition,
   CommittedLog& log = side.logs.at(partition);
   if (mirror.state == MirrorState::mirroring && !mirror.stopped_partitions.empty())
     violated(side, partition, "FalseStop: " + mirror.stop_reason);
+  if (mirror.state == MirrorState::promoted && log.role != Role::writable) {
+    if (log.role == Role::mirror) log.fork = committed_end(*side.cluster, partition);
+    log.role = Role::writable;
+    log.client_era.reset();
+  }
   const auto index = static_cast<size_t>(partition.partition.value);
   if (mirror.state == MirrorState::promoted && index < mirror.fork_offsets.size() &&
       mirror.fork_offsets[index] != log.fork.value)
@@ -217,20 +223,18 @@ std::string LinkObserver::on_committed(Side& side, const TopicPartition& partiti
 }
 
 std::string LinkObserver::on_own_batch(CommittedLog& log, const Batch& batch) {
+  if (batch.is_reset) return "NoReset: some consumers would deliver a producer reset";
   if (log.role != Role::writable) {
-    if (log.stored < MirrorState::promoting || (!batch.is_abort && !batch.is_reset))
+    if (log.stored < MirrorState::promoting || !batch.is_abort)
       return "SameBatches: the mirror has a batch that its source has not committed";
     if (log.role == Role::mirror) log.fork = batch.base;
-    log.role = batch.is_reset ? Role::writable : Role::sealing;
-    log.has_client_batches = false;
-    forced_aborts_ += batch.is_abort ? 1 : 0;
+    log.role = Role::sealing;
+    ++forced_aborts_;
     return "";
   }
-  if (batch.is_reset && log.has_client_batches) return "OneBoundary: live producers are reset";
   if (batch.is_control) return "";
-  if (!log.mirror.is_zero() && log.stored != MirrorState::promoted)
-    return "ReadOnly: a client has written before the promotion was stored";
-  log.has_client_batches = true;
+  if (std::exchange(log.client_era, batch.era).value_or(batch.era) != batch.era)
+    return "OneEra: live producers are reset";
   for (const auto& [offset, id] : batch.ids) log.appended.emplace(id, offset);
   return "";
 }

@@ -17,9 +17,9 @@ namespace quokka::simulation {
 // Records each batch when a leader's high watermark passes it, and follows the link's znode in
 // both clusters. It reports violations to the History. After every event it requires that
 //   - a committed batch never changes, unless `reverse` sets it aside;
-//   - a mirror commits only the source's batches, and then a producer boundary;
-//   - a batch of a client follows a boundary and the stored promotion, and no boundary follows it;
-//   - a promotion reports the offset at which its first boundary begins;
+//   - a mirror commits only the source's batches, and then the abort markers of its promotion;
+//   - a batch of a client follows the stored promotion, and no new era follows it;
+//   - a promotion reports the offset at which the mirrored batches end;
 //   - no mirror is stored as stopped, because no source loses records here.
 class LinkObserver {
  public:
@@ -59,6 +59,7 @@ class LinkObserver {
     uint32_t crc = 0;  // of the bytes after the leader epoch
     ProducerId producer;
     int64_t timestamp = -1;
+    int32_t era = 0;
     bool is_control = false, is_abort = false, is_reset = false;
     std::map<Offset, uint32_t> records;  // the CRC of each key and value
     std::map<Offset, RecordId> ids;
@@ -74,8 +75,8 @@ class LinkObserver {
     links::MirrorState stored = links::MirrorState::creating;  // the furthest of this mirror
     Uuid mirror;
     Batches batches, set_aside;
-    Offset fork;                      // where the last promotion's boundary begins
-    bool has_client_batches = false;  // since that boundary
+    Offset fork;                        // where the mirrored batches ended at the last promotion
+    std::optional<int32_t> client_era;  // of the batches since then
     std::set<std::pair<RecordId, Offset>> appended;
     // Leaders of epochs below `first_epoch` may still have the batches that were set aside.
     LeaderEpoch first_epoch{0}, last_epoch{0};
@@ -106,6 +107,10 @@ class LinkObserver {
   std::array<Side, 2> sides_;
   uint64_t mirrored_batches_ = 0, forced_aborts_ = 0;
 };
+
+// Visits the batches that end in (from, end].
+void visit_batches(const Partition& replica, Offset from, Offset end,
+                   const std::function<void(const BatchView&)>& visit);
 
 // Visits the records that a read_committed consumer gets from a replica without open transactions.
 Status visit_committed(Partition& replica, const std::function<void(const RecordView&)>& visit);

@@ -396,16 +396,19 @@ LinkCounts& LinkCounts::operator+=(const LinkCounts& other) {
         &LinkCounts::committed_transactions, &LinkCounts::mirrored_batches,
         &LinkCounts::forced_aborts, &LinkCounts::stray_batches})
     this->*field += other.*field;
+  for (const auto& [what, count] : other.of_sites) of_sites[what] += count;
   return *this;
 }
 
 std::string LinkCounts::str() const {
-  return fmt::format(
-      "{} faults, {} restored znodes; commands: {} interrupted, {} failed\n"
+  std::string text = fmt::format(
+      "scripted seeds: {} faults, {} restored znodes; commands: {} interrupted, {} failed\n"
       "writes: {} acknowledged, {} rejected by mirrors; transactions: {} committed, {} aborted by "
       "promotions\nbatches: {} mirrored, {} set aside",
       faults, restores, interrupted_commands, failed_commands, acknowledged, rejected_by_mirrors,
       committed_transactions, forced_aborts, mirrored_batches, stray_batches);
+  for (const auto& [what, count] : of_sites) text += fmt::format("\n{:9} {}", count, what);
+  return text;
 }
 
 LinkRunReport run_link_seed(const LinkRunSettings& settings) { return LinkWorld(settings).run(); }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -20,10 +21,13 @@ struct LinkRunSettings {
   bool restores = false;
 };
 
+using Tally = std::map<std::string, uint64_t>;
+
 struct LinkCounts {
   uint64_t faults = 0, interrupted_commands = 0, failed_commands = 0, restores = 0;
   uint64_t acknowledged = 0, rejected_by_mirrors = 0, committed_transactions = 0;
   uint64_t mirrored_batches = 0, forced_aborts = 0, stray_batches = 0;
+  Tally of_sites;  // the events and checks of site_world.h
 
   LinkCounts& operator+=(const LinkCounts& other);
   std::string str() const;
