@@ -19,7 +19,7 @@ class StampsTest : public testing::Test {
     set_log_level(LogLevel::off);
     for (const auto& each : cluster_.brokers) each->start();
     settle();
-    admin_.create_topic("a", {});
+    admin_.create_topic("a", {}, /*is_replicated=*/true);
     settle();
   }
   ~StampsTest() override { set_log_level(LogLevel::warn); }
@@ -130,7 +130,7 @@ TEST_F(StampsTest, AHoldForALostConfigStartsNoElectionsWhenABrokerReturns) {
 
 TEST_F(StampsTest, ABrokerThatWasGivenUpJoinsTheIsrsOfRebuiltTopicsWhenItReturns) {
   const FakeZookeeper::Backup backup = cluster_.zookeeper.backup();
-  admin_.create_topic("b", {});
+  admin_.create_topic("b", {}, /*is_replicated=*/true);
   settle();
   BrokerMachine& lost = cluster_.broker(cluster_.state({"b", PartitionIndex(0)}).leader);
   for (const auto& each : cluster_.brokers) each->kill();
