@@ -23,6 +23,7 @@ constexpr Duration kStaleMetadataMax = Duration::seconds(30);
 
 LinkFetcher::LinkFetcher(NodeContext& context, Loop& loop, TailRemover& tails, LinkPtr link)
     : context_(context),
+      tails_(tails),
       link_(std::move(link)),
       source_(context, loop, *link_, kFetchTimeout),
       bytes_in_(
@@ -99,13 +100,20 @@ void LinkFetcher::tick() {
       if (!may_differ_until_.contains(partition->mirror_id))
         partition->cursor.allow_differences(false);
   bool is_any_wanted = false, is_any_busy = false;
+  std::vector<DirectoryHealthPtr> skipping;
   for (const auto& [name, partition] : partitions_) {
     if (partition->lane == nullptr || !partition->is_wanted) place(partition);
     partition->follow_high_watermark();
     follow_start(*partition);
+    if (partition->skipped_to.value >= 0 && partition->followed_start >= partition->skipped_to) {
+      partition->skipped_to = Offset();
+      const DirectoryHealthPtr directory = partition->log.replica()->log()->health();
+      if (std::ranges::count(skipping, directory) == 0) skipping.push_back(directory);
+    }
     is_any_wanted = is_any_wanted || partition->is_wanted;
     is_any_busy = is_any_busy || (partition->is_busy && partition->lane == nullptr);
   }
+  for (const DirectoryHealthPtr& directory : skipping) tails_.checkpoint_log_starts(directory);
   // A lane must report the append of a partition that has left it.
   if (!is_any_busy) std::erase_if(lanes_, [](const auto& each) { return each.second->is_empty(); });
   budget_.set_lanes(lanes_.size());

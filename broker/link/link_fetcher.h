@@ -48,6 +48,7 @@ class LinkFetcher {
   void route(MirroredPartition& partition, const SourceCluster& cluster) const;
 
   NodeContext& context_;
+  TailRemover& tails_;
   LinkPtr link_;
   SourceClient source_;
   FetchBudget budget_;

@@ -131,6 +131,7 @@ Async<bool> MirrorChecker::ask_bounds(Items items) {
       log.lacks_start = kept != retained.end() && kept->second && *kept->second < log.first;
       partition.lacked_end = log.lacks_start ? log.first : Offset();
       partition.log_end = facts.log_end;
+      if (*start > facts.log_end) partition.skipped_to = *start;
       if (facts.log_end == Offset(0))
         partition.first_offset = *start;
       else if (log.is_purged && *start > log.end)

@@ -36,6 +36,15 @@ Status append_to(Log& log, Bytes batches, WallTime now) {
   return appended ? Status() : appended.error();
 }
 
+std::vector<UnendedTransaction> open_transactions_of(const Log& log) {
+  std::vector<UnendedTransaction> open;
+  for (const ProducerEntry& each : log.producers().entries())
+    if (each.open_transaction_start.value >= 0)
+      open.push_back({each.producer_id, each.producer_epoch, each.open_transaction_start, true,
+                      kPromotionCoordinatorEpoch});
+  return open;
+}
+
 // Followers can only copy batches, so empty ones, as compaction leaves them, take the last offsets
 // before `end`. There are two, because release 0.4.0 may take a gap before a log's last batch for a
 // flipped bit in its offset.
@@ -44,10 +53,13 @@ Status fill(Log& log, Offset end, LeaderEpoch epoch, int64_t timestamp_ms, WallT
   Offset at = std::max(log.log_end(), end + -2);
   // The markers of open transactions may be skipped. Their records are deleted by now.
   if (at < end && log.producers().oldest_open_transaction()) {
-    batches = write_producer_reset(timestamp_ms);
-    patch_base_offset(batches, at);
-    patch_leader_epoch(batches, epoch);
-    at = at.next();
+    std::vector<UnendedTransaction> open = open_transactions_of(log);
+    const bool lacks_room = std::ssize(open) > end - log.log_end();
+    if (lacks_room) open.resize(static_cast<size_t>(end - log.log_end() - 1));
+    ProducerBoundary boundary =
+        build_producer_boundary(open, log.log_end(), epoch, timestamp_ms, lacks_room);
+    batches = std::move(boundary.batches);
+    at = std::max(at, boundary.end);
   }
   for (; at < end; at = at.next()) {
     const std::vector<uint8_t> empty =
@@ -159,14 +171,10 @@ Result<Seal> MirrorLog::seal(WallTime promoted_at, WallTime now, bool uses_era) 
   const TopicPartition& name = replica_->name();
   const auto append_boundary = [&](Log& log) {
     ++replica_->log()->seals;
-    std::vector<UnendedTransaction> open;
-    for (const ProducerEntry& each : log.producers().entries()) {
-      if (each.open_transaction_start.value < 0) continue;
-      open.push_back({each.producer_id, each.producer_epoch, each.open_transaction_start, true,
-                      kPromotionCoordinatorEpoch});
+    const std::vector<UnendedTransaction> open = open_transactions_of(log);
+    for (const UnendedTransaction& each : open)
       seal.aborted.push_back(
-          {name.partition.value, each.producer_id.value, each.open_transaction_start.value});
-    }
+          {name.partition.value, each.producer_id.value, each.first_offset.value});
     seal.at = log.log_end();
     const int64_t newest_ms = log.local().active().largest_timestamp();
     may_have_begun = newest_ms < 0 || newest_ms >= promoted_at.ms;

@@ -80,6 +80,7 @@ struct MirroredPartition {
   Offset log_end, source_start, followed_start;
   Offset first_offset;  // the source's log start offset when this log was last empty, or -1
   Offset lacked_end;  // The source had unexpired records below this log start offset, or it is -1.
+  Offset skipped_to;  // It is -1 again once the log starts there.
   int32_t probe_misses = 0;
   std::string stored_stop;  // the reason, if ZooKeeper lists the partition as stopped
   bool is_sealing = false;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/log/directory_upkeep.h"
 #include "broker/peers/leader_epoch_requester.h"
 #include "broker/replica/replica_table.h"
 
@@ -37,6 +38,12 @@ void TailRemover::request_epochs() {
   for (const MirrorLog& log : unled_)
     services.get<LeaderEpochRequester>().request(log.replica()->name(), log.epoch(), log.epoch());
   if (!unled_.empty()) timer_.call_after(Duration::seconds(1), [this] { request_epochs(); });
+}
+
+void TailRemover::checkpoint_log_starts(const DirectoryHealthPtr& directory) {
+  copies_.run([&upkeep = context_.services().get<LogDirectories>().upkeep().of(directory)] {
+    upkeep.write_checkpoint(Checkpoint::log_start);
+  });
 }
 
 void TailRemover::stop(Task done) {

@@ -23,6 +23,8 @@ class TailRemover {
   void remove(const MirroredPartition& partition, Function<void(Status)> done);
   // `done` runs when no truncation is in progress any more. Those that have not begun are skipped.
   void stop(Task done);
+  // A log start offset that fell back in a crash would hide that records were skipped.
+  void checkpoint_log_starts(const DirectoryHealthPtr& directory);
 
  private:
   void request_epochs();
