@@ -491,7 +491,7 @@ real-stores-test: $(OUT)/integration-tests/tiering/integration-tests all
 
 # `make simulation SEEDS=1-100` simulates one cluster per seed, in two processes. TRACE=1 prints the
 # events, ONLY=kill injects only that fault, and DISTURBED sets for how many seconds faults occur.
-# LINKS=1 simulates two linked clusters instead, RESTORES=1 restores of ZooKeeper, and CUTS=1 network cuts.
+# LINKS=1 simulates up to three linked clusters instead, RESTORES=1 restores of ZooKeeper, and CUTS=1 network cuts.
 SEEDS ?= 1-20
 SIMULATE := $(OUT)/integration-tests/simulation/simulate
 SIMULATION := $(OUT)/integration-tests/simulation/main.o $(call objects,$(filter integration-tests/simulation/%,$(LIBRARY_SOURCES)))

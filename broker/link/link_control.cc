@@ -100,7 +100,7 @@ std::vector<SealOrder> LinkControl::seal_orders(const Link& link) const {
   return orders;
 }
 
-Async<bool> LinkControl::poll(std::vector<Uuid> realigned, bool ends_realignment) {
+Async<bool> LinkControl::poll(std::vector<Uuid> realigned, Realignment realignment) {
   const LinkPtr polled = link();
   const MonoTime began = loop().now();
   const LinkOrders orders{.link = polled->name,
@@ -109,7 +109,7 @@ Async<bool> LinkControl::poll(std::vector<Uuid> realigned, bool ends_realignment
                           .seals = seal_orders(*polled),
                           .realigned = std::move(realigned),
                           .cuts = facts_.progress.cuts(),
-                          .ends_realignment = ends_realignment};
+                          .realignment = realignment};
   const ResultsByBroker responses = co_await send_to_all(context_, brokers_, orders);
   if (began < facts_.polled_at) co_return true;  // A later poll has overtaken this one.
   LinkProgress progress;

@@ -221,16 +221,19 @@ void LinkFetcher::route(MirroredPartition& partition, const SourceCluster& clust
   partition.route = {broker->second, leader, metadata_at_};
 }
 
-void LinkFetcher::allow_differences(const std::vector<Uuid>& mirrors, bool is_allowed) {
+void LinkFetcher::allow_differences(const std::vector<Uuid>& mirrors, Realignment realignment) {
   if (mirrors.empty()) return;
   for (const Uuid& id : mirrors) {
     may_differ_until_.erase(id);
-    if (is_allowed) may_differ_until_[id] = scope_.loop().now() + kPermissionLifetime;
+    if (realignment != Realignment::ended)
+      may_differ_until_[id] = scope_.loop().now() + kPermissionLifetime;
   }
   for (const auto& [name, partition] : partitions_) {
     const bool may_differ = may_differ_until_.contains(partition->mirror_id);
     partition->cursor.allow_differences(may_differ);
-    if (!may_differ || !partition->lacks_start() || !partition->cursor.may_append()) continue;
+    partition->may_copy_again = may_differ && realignment == Realignment::any;
+    if (!partition->may_copy_again || !partition->lacks_start() || !partition->cursor.may_append())
+      continue;
     partition->restart();
     place(partition);
   }
@@ -290,6 +293,10 @@ std::vector<MirrorProgress> LinkFetcher::progress() {
     if (mirrors.empty() || mirrors.back().mirror != partition->mirror_id)
       mirrors.push_back({partition->mirror_id, partition->attempt});
     if (partition->lane != nullptr) partition->lane->credit(*partition);
+    if (partition->must_check_start(now)) {
+      partition->restart();
+      place(partition);
+    }
     PartitionProgress& told = mirrors.back().partitions.emplace_back(partition->progress(now));
     std::string why = partition->lane == nullptr ? "" : partition->lane->why_overdue();
     if (why.empty()) continue;

@@ -26,7 +26,7 @@ class LinkFetcher {
   // Is called when this broker's roles may have changed.
   void find_partitions();
 
-  void allow_differences(const std::vector<Uuid>& mirrors, bool is_allowed);
+  void allow_differences(const std::vector<Uuid>& mirrors, Realignment realignment);
   void seal(const std::vector<SealOrder>& orders);
   // True while a producer boundary is being written or replicated.
   bool is_sealing() const;

@@ -169,6 +169,9 @@ Async<Result<LinksReport>> LinkSupervisor::await_protection(const LinkCommand& c
   if (!result->waits_for.empty()) co_return result;
   status = co_await config_task_.run();
   const LinkReport state = report(false);
+  for (const MirrorReport& mirror : state.mirrors)
+    if (mirror.protection.risk == Risk::incomplete)
+      result->warnings.push_back(mirror.protection.reason);
   for (const LinkGap& gap : state.gaps) result->warnings.push_back(gap.cause);
   co_return result;
 }

@@ -126,10 +126,17 @@ Async<bool> MirrorChecker::ask_bounds(Items items) {
     const Status status = !end ? end.error() : !start ? start.error() : Status();
     finish(item, status, [&] {
       const MirrorFacts facts = facts_of(*partition.log.replica());
-      MirrorCursor::LocalLog log = local_log_of(partition, facts, scope_.loop().now());
+      const MonoTime now = scope_.loop().now();
+      MirrorCursor::LocalLog log = local_log_of(partition, facts, now);
       const auto kept = retained.find(partition.source);
-      log.lacks_start = kept != retained.end() && kept->second && *kept->second < log.first;
-      partition.lacked_end = log.lacks_start ? log.first : Offset();
+      const bool has_failed = kept != retained.end() && !kept->second;
+      const bool is_known = kept != retained.end() && !has_failed;
+      const bool lacks =
+          is_known ? *kept->second < log.first : partition.is_on_trial && *start < log.first;
+      log.lacks_start = lacks && (partition.may_copy_again || partition.is_on_trial);
+      partition.lacked_end = lacks || has_failed ? log.first : Offset();
+      partition.recheck_at = has_failed ? std::optional(now + Duration::seconds(10)) : std::nullopt;
+      partition.checked_config = facts.config;
       partition.log_end = facts.log_end;
       if (*start > facts.log_end) partition.skipped_to = *start;
       if (facts.log_end == Offset(0))
@@ -220,8 +227,10 @@ Async<bool> MirrorChecker::compare(Items items) {
 // Only the first partition of a request gets a batch of any size, or from remote storage.
 Async<bool> MirrorChecker::compare_fetched(const Item& item, bool is_first, Bytes fetched) {
   MirroredPartition& partition = *item.partition;
-  if (!BatchCursor(fetched).next()) {
-    // Compaction keeps a log's last batch, so a read from remote storage has been too slow.
+  // A read from remote storage may have been too slow, or compaction has removed the last batches.
+  const bool may_be_empty =
+      is_first && partition.probe_misses >= 4 && partition.log.replica()->config()->cleanup_compact;
+  if (!BatchCursor(fetched).next() && !may_be_empty) {
     partition.probe_misses = std::min(partition.probe_misses + 1, 8);
     finish(item, is_first ? source_error(ErrorCode::OFFSET_NOT_AVAILABLE,
                                          "partition " + partition.source.str())

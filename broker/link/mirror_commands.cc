@@ -26,7 +26,8 @@ Async<Result<LinksReport>> run_mirror_command(LinkControl& control, const LinkCo
   };
   const Status stored = co_await control.change(apply);
   if (!stored) co_return stored.error();
-  co_await control.poll(realigned_by(command, *control.link(), topics));
+  const auto realignment = command.accepts_differences ? Realignment::any : Realignment::reversal;
+  co_await control.poll(realigned_by(command, *control.link(), topics), realignment);
   if (action == LinkAction::failover || action == LinkAction::remove) {
     // The first poll seals the partitions, and the second confirms that the brokers know it.
     if (unpromoted(*control.link(), topics).empty()) co_await control.poll();
@@ -39,7 +40,7 @@ Async<Result<LinksReport>> run_mirror_command(LinkControl& control, const LinkCo
     if (obstacle->empty() && (command.accepts_differences || action == LinkAction::reverse ||
                               action == LinkAction::revert)) {
       const LinkCommand any{.accepts_differences = true};
-      co_await control.poll(realigned_by(any, *control.link(), topics), true);
+      co_await control.poll(realigned_by(any, *control.link(), topics), Realignment::ended);
     }
   }
   co_return report;

@@ -51,7 +51,7 @@ void MirrorHost::watch_roles() {
 
 void MirrorHost::obey(const LinkOrders& orders, Reported done) {
   if (const auto found = fetchers_.find(orders.link); found != fetchers_.end()) {
-    found->second->allow_differences(orders.realigned, !orders.ends_realignment);
+    found->second->allow_differences(orders.realigned, orders.realignment);
     found->second->seal(orders.seals);
   }
   report(orders.link, loop().now() + (orders.seals.empty() ? Duration() : kSealWait),

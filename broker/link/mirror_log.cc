@@ -195,6 +195,10 @@ Result<Seal> MirrorLog::seal(WallTime promoted_at, WallTime now, bool uses_era) 
         each.producer_id, each.first_offset, name);
   while (may_have_begun) may_have_begun = extend_backwards(seal, *replica_, promoted_at, uses_era);
   std::ranges::sort(seal.aborted, {}, &ForcedAbort::first_offset);
+  const MirrorFacts facts = facts_of(*replica_);
+  for (ForcedAbort& each : seal.aborted)
+    each.may_be_visible =
+        facts.log_start < facts.local_start && each.first_offset < facts.local_start.value;
   return seal;
 }
 

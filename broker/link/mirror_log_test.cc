@@ -186,6 +186,24 @@ TEST_F(MirrorLogTest, AfterTheSealAProducerIdOfTheSourceIsNew) {
   EXPECT_EQ(produced->result.base_offset, seal->end);
 }
 
+TEST_F(MirrorLogTest, NoTransactionStaysOpenAcrossSkippedOffsets) {
+  const MirrorLog log = lead(1);
+  for (const int64_t skipped : {1, 2, 9}) {
+    for (const int64_t id : {0, 1}) {
+      testing::BatchSpec open{.producer_id = ProducerId(id), .producer_epoch = ProducerEpoch(0)};
+      open.base_sequence = 0;
+      open.leader_epoch = LeaderEpoch(1);
+      open.transactional = true;
+      open.base_offset = facts().log_end;
+      ASSERT_TRUE(log.append(open.base_offset, batch_of(open), now_).ok());
+    }
+    const Offset end = facts().log_end + skipped;
+    ASSERT_TRUE(log.append(end, {}, now_).ok());
+    EXPECT_EQ(facts().log_end, end);
+    EXPECT_FALSE(facts().has_open_transactions);
+  }
+}
+
 TEST_F(MirrorLogTest, M6ALaterLeaderReportsTheBoundaryThatAnEarlierOneBegan) {
   const MirrorLog log = lead(1);
   for (const int64_t id : {0, 1, 2}) {

@@ -109,6 +109,13 @@ bool MirroredPartition::awaits_deletion() const {
          followed_start < log_end;
 }
 
+bool MirroredPartition::must_check_start(MonoTime now) const {
+  if (!is_wanted || !cursor.may_append() || !checked_config) return false;
+  const MirrorFacts facts = facts_of(*log.replica());
+  return facts.log_start > source_start &&
+         (*facts.config != *checked_config || (recheck_at && now > *recheck_at));
+}
+
 bool MirroredPartition::is_sealed(const MirrorFacts& facts) const {
   return seal && !seal->needs_era && facts.is_replicated;
 }
@@ -134,6 +141,8 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   told.is_under_min_isr = facts.is_under_min_isr;
   told.has_transactions = facts.has_transactions;
   told.lacks_start = lacks_start();
+  told.is_outdated = is_outdated(*facts.config, now);
+  told.last_epoch = log.replica()->state().last_epoch.value;
   if (cursor.is_proven()) proven_at_ = lag.complete_at();
   if (proven_at_) told.proof_age_ms = (now - *proven_at_).to_millis();
   lag.describe(now, told);

@@ -41,6 +41,8 @@ struct MirroredPartition {
   // Skipped records may include an abort marker, so the records before them are deleted first.
   bool awaits_deletion() const;
   bool lacks_start() const { return lacked_end > source_start; }
+  // True if the last check of the log start offset has failed, or has used another retention.
+  bool must_check_start(MonoTime now) const;
   bool is_outdated(const LogConfig& config, MonoTime now) const;
   Offset position() const { return std::max(high_watermark_, source_start); }
   PartitionProgress progress(MonoTime now);
@@ -81,6 +83,9 @@ struct MirroredPartition {
   Offset first_offset;  // the source's log start offset when this log was last empty, or -1
   Offset lacked_end;  // The source had unexpired records below this log start offset, or it is -1.
   Offset skipped_to;  // It is -1 again once the log starts there.
+  LogConfigPtr checked_config;
+  std::optional<MonoTime> recheck_at;
+  bool may_copy_again = false;
   int32_t probe_misses = 0;
   std::string stored_stop;  // the reason, if ZooKeeper lists the partition as stopped
   bool is_sealing = false;

@@ -75,9 +75,6 @@ Async<Result<LinksReport>> Promoter::run(const LinkCommand& command) {
   const Result<SourceEnds> source = co_await read_ends(*link, certified);
   if (is_transient(source.code()))
     report.waits_for = source.error().message;
-  else if (source.code() == kSourceTopicGone)
-    report.warnings.push_back("The source was not checked for late records. " +
-                              source.error().message);
   else if (!source)
     co_return invalid_request(
         "The topics take writes, but the source could not be checked for late records. " +
@@ -163,12 +160,17 @@ Async<Result<bool>> Promoter::prove(const LinkCommand& command, Proof& proof, Li
   co_return stored ? Result<bool>(true) : stored.error();
 }
 
-Async<Result<SourceEnds>> Promoter::read_ends(const Link& link,
-                                              const std::vector<std::string>& topics) {
+Async<Result<SourceEnds>> Promoter::read_ends(const Link& link, std::vector<std::string> topics) {
   std::vector<std::string> sources;
   for (const std::string& topic : topics) sources.push_back(link.mirrors.at(topic).source_topic);
   SourceClient& source = control_.source();
   const Result<SourceCluster> cluster = co_await source.describe_everywhere(sources);
+  // The source may delete a topic after its promotion.
+  std::erase_if(topics, [&](const std::string& topic) {
+    const Mirror& mirror = link.mirrors.at(topic);
+    return cluster && mirror.state == MirrorState::promoted &&
+           find_source_topic(*cluster, mirror).code() == kSourceTopicGone;
+  });
   const auto partitions = cluster ? source_partitions(link, topics, *cluster) : cluster.error();
   if (!partitions) co_return partitions.error();
   SourceEnds ends{*cluster, {}, {}};

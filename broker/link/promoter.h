@@ -48,7 +48,7 @@ class Promoter {
                                           LinksReport& report);
   // Returns true if the promotion has begun. Otherwise the report says what it waits for.
   Async<Result<bool>> prove(const LinkCommand& command, Proof& proof, LinksReport& report);
-  Async<Result<SourceEnds>> read_ends(const Link& link, const std::vector<std::string>& topics);
+  Async<Result<SourceEnds>> read_ends(const Link& link, std::vector<std::string> topics);
 
   LinkControl& control_;
   const Syncs syncs_;

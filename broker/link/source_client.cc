@@ -47,7 +47,7 @@ Result<SourceCluster> cluster_of(const MetadataResponse& response, const HostPor
 }
 
 ListedOffsets offsets_in(const Result<Answer<ListOffsetsResponse>>& response,
-                         const LeaderEpochsByPartition& asked) {
+                         const LeaderEpochsByPartition& asked, bool is_by_time) {
   ListedOffsets offsets;
   if (response) {
     for (const auto& topic : response->message.topics) {
@@ -57,6 +57,8 @@ ListedOffsets offsets_in(const Result<Answer<ListOffsetsResponse>>& response,
           offsets.emplace(partition, source_error(each.error_code, "partition " + partition.str()));
         else if (each.offset.value >= 0)
           offsets.emplace(partition, each.offset);
+        else if (is_by_time)
+          offsets.emplace(partition, Offset(INT64_MAX));  // All records are older.
       }
     }
   }
@@ -245,7 +247,7 @@ Async<ListedOffsets> SourceClient::list_offsets(HostPort leader, LeaderEpochsByP
                                    static_cast<int8_t>(kind == OffsetKind::last_stable),
                                    asked.topics};
   const auto response = co_await call<ListOffsetsResponse>(leader, request);
-  co_return offsets_in(response, partitions);
+  co_return offsets_in(response, partitions, since_ms >= 0);
 }
 
 Async<ListedOffsets> SourceClient::list_offsets(const SourceCluster& cluster,

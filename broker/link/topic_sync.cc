@@ -119,8 +119,15 @@ Async<Status> TopicSync::run() {
   const SourceClient::Wanted everything;
   const Result<SourceCluster> source = co_await control_.source().describe(everything);
   if (!source) co_return source.error();
-  const Status added = co_await add_mirrors(*source);
   Status created;
+  // This removes the new mirror of a topic that the source has replaced, so that it is added anew.
+  const auto is_stale = [&](const auto& each) {
+    return each.second.state == MirrorState::creating &&
+           find_source_topic(*source, each.second).code() == kSourceTopicGone;
+  };
+  if (std::ranges::any_of(control_.link()->mirrors, is_stale))
+    created = co_await create_topics(*source);
+  const Status added = co_await add_mirrors(*source);
   while (created && is_creating(*control_.link())) created = co_await create_topics(*source);
   const Status grown = co_await add_partitions_of(*source);
   // Without a response about the source's links, a topic may be a mirror that lags there.

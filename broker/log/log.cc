@@ -128,7 +128,7 @@ Result<AppendResult> Log::append_as_follower(Bytes batches, WallTime now) {
 }
 
 Status Log::mark_gaps() {
-  if (has_marked_gaps_ || !guard_on("M2")) return {};
+  if (has_marked_gaps_ || config_->cleanup_compact || !guard_on("M2")) return {};
   const Status status = files_.while_blocking([this, segments = local_.segments(), synced = local_.recovery_point()]() -> Status {
     // The fsync of the directory also makes recent rolls durable. In a log with gaps, recovery may
     // not notice that the segment before such a roll has lost its tail.

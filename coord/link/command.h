@@ -101,6 +101,7 @@ struct MirrorReport {
   Protection protection{};
   Uuid reversed_id{};
   bool is_reversed = false;
+  int64_t committed_offsets = 0;  // the sum of the high watermarks
   std::vector<std::string> origins{};
 };
 

@@ -47,6 +47,13 @@ void plan_failover(const Link& link, const std::vector<std::string>& selected,
         "promote` proves that nothing is missing.");
 }
 
+bool lacks_oldest_records(const Mirror& mirror, const LinkProgress& progress) {
+  for (int32_t index = 0; index < mirror.partition_count; ++index)
+    if (const auto* found = progress.find(mirror, index); found != nullptr && found->lacks_start)
+      return true;
+  return false;
+}
+
 void plan_steps(const Link& link, const LinkCommand& command, const LinkFacts& facts,
                 LinksReport& report) {
   const std::vector<std::string> topics = unpromoted(link, report.selected_topics);
@@ -61,6 +68,11 @@ void plan_steps(const Link& link, const LinkCommand& command, const LinkFacts& f
       report.steps.emplace_back(
           "Move records that the source lacks into directories with the suffix -stray, and skip "
           "records that the source has deleted.");
+    for (const std::string& topic : topics)
+      if (command.accepts_differences &&
+          lacks_oldest_records(link.mirrors.at(topic), facts.progress))
+        report.steps.push_back("Set aside the partitions of " + topic +
+                               " that lack old records, and copy them again.");
   } else {
     plan_failover(link, topics, facts, report);
     if (const Status whole = check_no_tails(link, report.selected_topics, facts);
@@ -253,7 +265,8 @@ ForkOffsets forks_of_stopped(const Link& link, const std::vector<std::string>& t
                              const LinkFacts& facts) {
   ForkOffsets forks;
   for (const std::string& topic : topics)
-    if (protection_of(link, topic, facts, facts.polled_at).risk == Risk::stopped)
+    if (protection_of(link, topic, facts, facts.polled_at).risk == Risk::stopped ||
+        lacks_oldest_records(link.mirrors.at(topic), facts.progress))
       forks[topic].assign(static_cast<size_t>(link.mirrors.at(topic).partition_count), -1);
   return forks;
 }
@@ -279,6 +292,8 @@ Result<std::string> why_not_copying(const Link& link, const LinkCommand& command
     return copies.error();
   const bool must_catch_up =
       command.action == LinkAction::create || command.action == LinkAction::alter;
+  // An outdated log needs the permission until it has passed the gaps of compaction.
+  const bool may_differ = command.accepts_differences;
   std::string obstacle;
   int64_t lag = 0;
   for (const std::string& topic : unpromoted(link, topics)) {
@@ -299,7 +314,7 @@ Result<std::string> why_not_copying(const Link& link, const LinkCommand& command
                         topic, index, found->problem));
       if (found == nullptr || found->phase != PartitionPhase::copying ||
           (found->lacks_start && command.accepts_differences) ||
-          mirror.state != MirrorState::mirroring)
+          (found->is_outdated && may_differ) || mirror.state != MirrorState::mirroring)
         obstacle = "Topic " + topic + " is being compared with the source.";
       else if (must_catch_up && found->lag_records > 0 &&
                (found->lag_ms > kCaughtUpLagMs || !found->has_caught_up))

@@ -30,6 +30,7 @@ struct ForcedAbort {
   int32_t partition = 0;
   int64_t producer_id = -1;
   int64_t first_offset = -1;
+  bool may_be_visible = false;  // Remote storage has its first records with their true outcome.
 
   bool operator==(const ForcedAbort&) const = default;
 };

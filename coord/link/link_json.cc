@@ -42,7 +42,8 @@ constexpr auto names_of(PartitionPhase) {
 #define RAW_FIELD(member) f(#member, json_mapper::Raw(value.member))
 #define FIELDS(Struct, ...) \
   void fields([[maybe_unused]] const Struct& initial, auto& value, auto& f) { __VA_ARGS__; }
-FIELDS(ForcedAbort, FIELD(partition), FIELD(producer_id), FIELD(first_offset))
+FIELDS(ForcedAbort, FIELD(partition), FIELD(producer_id), FIELD(first_offset),
+       FIELD(may_be_visible))
 FIELDS(Promotion, FIELD(is_failover), FIELD(lag_records), FIELD(lag_at_ms), FIELD(aborted_count),
        FIELD(aborted), FIELD(at_ms), FIELD(offsets_at_ms))
 FIELDS(Mirror, FIELD(id), FIELD(reversed_id), FIELD(topic_id), FIELD(source_topic),
@@ -75,12 +76,13 @@ FIELDS(ActiveGroup, RAW_FIELD(group), FIELD(topics))
 FIELDS(TailSurvey, FIELD(tails), FIELD(groups), FIELD(lacks_groups))
 FIELDS(LinkOrders, FIELD(link), FIELD(revision), FIELD(wants_progress), FIELD(seals),
        FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts), FIELD(forks),
-       FIELD(forgets_lost_mirrors), FIELD(ends_realignment))
+       FIELD(forgets_lost_mirrors), FIELD(realignment))
 FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
        FIELD(high_watermark), FIELD(source_end), FIELD(lag_records), FIELD(lag_ms),
        FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted), FIELD(has_caught_up),
        FIELD(proof_age_ms), FIELD(source_epoch), FIELD(has_checked_followers),
-       FIELD(is_under_min_isr), FIELD(has_transactions), FIELD(lacks_start))
+       FIELD(is_under_min_isr), FIELD(has_transactions), FIELD(lacks_start), FIELD(is_outdated),
+       FIELD(last_epoch))
 FIELDS(MirrorProgress, FIELD(mirror), FIELD(attempt), FIELD(partitions))
 FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kept_groups),
        FIELD(failed_groups), FIELD(connection_error), FIELD(cuts), FIELD(survey),
@@ -90,7 +92,8 @@ FIELDS(LinkGap, FIELD(kind), FIELD(topic), FIELD(cause), FIELD(advice))
 FIELDS(MirrorReport, FIELD(topic), FIELD(source_topic), FIELD(id), FIELD(topic_id),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(lag_records),
        FIELD(lag_ms), FIELD(problem), FIELD(partitions), FIELD(end_offsets), FIELD(promotion),
-       FIELD(protection), FIELD(is_reversed), FIELD(reversed_id), FIELD(origins))
+       FIELD(protection), FIELD(committed_offsets), FIELD(is_reversed), FIELD(reversed_id),
+       FIELD(origins))
 FIELDS(SyncReport, FIELD(name), FIELD(age_ms), FIELD(error), FIELD(has_succeeded))
 FIELDS(LinkReport, FIELD(name), FIELD(state), FIELD(options), FIELD(source_cluster_id),
        FIELD(security), FIELD(lag_records), FIELD(lag_ms), FIELD(mirrors), FIELD(syncs),

@@ -47,9 +47,16 @@ void store_source_epochs(Mirror& mirror, const LinkProgress& progress) {
 // Returns true if no in-sync replica still has records of its own.
 bool has_passed_fork(const Mirror& mirror, const PartitionProgress& partition) {
   const auto index = static_cast<size_t>(partition.partition);
-  return partition.phase == PartitionPhase::copying && !partition.lacks_start &&
+  return partition.phase == PartitionPhase::copying && !partition.is_outdated &&
          (index >= mirror.fork_offsets.size() || partition.has_checked_followers ||
           partition.high_watermark > mirror.fork_offsets[index]);
+}
+
+int32_t epoch_after_fork(const Mirror& mirror, const PartitionProgress& partition) {
+  const auto index = static_cast<size_t>(partition.partition);
+  const bool has_copied =
+      index < mirror.fork_offsets.size() && partition.high_watermark > mirror.fork_offsets[index];
+  return has_copied ? partition.last_epoch : partition.leader_epoch;
 }
 
 void finish_promotion(Mirror& mirror, const LinkProgress& progress, size_t& stored_aborts) {
@@ -149,6 +156,7 @@ void LinkProgress::inherit_partition(const MirrorKey& key, PartitionProgress the
     now.proof_age_ms = then.proof_age_ms;
   if (now.source_end >= 0 || then.source_end < 0) return;
   now.source_end = then.source_end;
+  now.lacks_start = then.lacks_start;
   now.lag_records = std::max<int64_t>(0, then.source_end - now.high_watermark);
   now.silent_ms = then.silent_ms;
   now.lag_ms = then.lag_ms;
@@ -159,6 +167,14 @@ const PartitionProgress* LinkProgress::find(const Mirror& mirror, int32_t partit
   if (partitions == partitions_.end()) return nullptr;
   const auto found = partitions->second.find(partition);
   return found == partitions->second.end() ? nullptr : &found->second;
+}
+
+int64_t LinkProgress::committed_offsets(const Mirror& mirror) const {
+  int64_t sum = 0;
+  for (int32_t index = 0; index < mirror.partition_count; ++index)
+    if (const PartitionProgress* found = find(mirror, index))
+      sum += std::min(found->high_watermark, INT64_MAX - sum);
+  return sum;
 }
 
 bool LinkProgress::has_revision(BrokerId broker, int64_t revision) const {
@@ -185,7 +201,7 @@ void advance_mirrors(Link& link, const LinkProgress& progress) {
       mirror.state = MirrorState::mirroring;
       if (!mirror.is_adopted) mirror.past_forks = mirror.fork_offsets;
       for (int32_t index = 0; index < mirror.partition_count; ++index)
-        mirror.past_epochs.push_back(progress.find(mirror, index)->leader_epoch);
+        mirror.past_epochs.push_back(epoch_after_fork(mirror, *progress.find(mirror, index)));
       mirror.fork_offsets.clear();
     }
     const auto is_sealed = [](const auto& each) { return each.phase == PartitionPhase::sealed; };

@@ -26,6 +26,8 @@ class LinkProgress {
 
   // nullptr if no broker has reported the partition for the mirror's current attempt.
   const PartitionProgress* find(const Mirror& mirror, int32_t partition) const;
+  // The sum of the high watermarks that were reported.
+  int64_t committed_offsets(const Mirror& mirror) const;
   bool is_known_promoted(const Mirror& mirror) const { return promoted_.contains(mirror.id); }
   bool has_revision(BrokerId broker, int64_t revision) const;
   bool has_reports() const { return !revisions_.empty(); }

@@ -39,6 +39,7 @@ void add_partitions(const Mirror& mirror, const LinkProgress& progress, bool lis
     add_lag_time(report.lag_ms, partition.lag_ms);
     if (lists_partitions) report.partitions.push_back(partition);
   }
+  report.committed_offsets = progress.committed_offsets(mirror);
   const Risk risk = report.protection.risk;
   if (risk == Risk::incomplete) report.lag_records = report.lag_ms = -1;
   if (risk == Risk::paused) report.state = "paused";

@@ -41,16 +41,10 @@ void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset so
   source_end_ = source_end;
   low_ = std::max(log.start, source_start);
   if (fork_ && log.end <= std::max(*fork_, Offset(0))) fork_.reset();
-  if (log.lacks_start && allows_differences_) {
-    differs_from_ = fork_.value_or(source_end < log.end ? source_end : Offset());
-    return go(Step::truncate, Offset(0));
-  }
-  if (is_adopted_ && fork_ == Offset(0) && log.first > source_start) {
-    if (allows_differences_) return go(Step::truncate, Offset(0));
+  if (is_adopted_ && fork_ && log.lacks_start && !allows_differences_)
     return halt(Step::stopped, fmt::format("The adopted topic lacks the source's offsets {} to {}.",
                                            source_start.value, log.first.value - 1));
-  }
-  if (is_adopted_ && log.first == log.end) fork_.reset();
+  if (is_adopted_ && log.first == log.end && !log.lacks_start) fork_.reset();
   fork_ ? check_fork(*fork_) : check_end();
 }
 
@@ -72,14 +66,19 @@ ComparedRange MirrorCursor::range() const {
 }
 
 void MirrorCursor::on_own_records(Offset from) {
+  if (is_adopted_ && low_ >= log_.end)
+    return on_difference(
+        from, Step::stopped,
+        "The adopted topic cannot be compared, because the source has none of its local records.");
   if (is_adopted_)
     return on_difference(
         from, Step::stopped,
         fmt::format("The adopted topic does not have the source's records from offset {} on.",
                     from.value));
-  on_difference(from, Step::detached,
-                "The partition has records that its source lacks. Run `quokka link reverse` or "
-                "`revert` again, or `resume --accept-differences`, to set them aside.");
+  on_difference(
+      from, Step::detached,
+      "The partition has records that its source lacks. Run `quokka link reverse` or `revert` "
+      "again if it was interrupted, or else `resume --accept-differences`, to set them aside.");
 }
 
 void MirrorCursor::on_other_records(Offset from) {
@@ -154,6 +153,7 @@ void MirrorCursor::on_end_checked() {
   const bool is_refuted =
       rejection_ == Rejection::diverging || (rejection_ == Rejection::unknown_epoch && has_overlap);
   if (!is_equal && is_refuted && guard_on("L17 epoch")) return on_other_records(log_.end + -1);
+  if (log_.lacks_start && allows_differences_) return go(Step::truncate, Offset(0));
   // The source would reject the same epoch again.
   if (rejection_ != Rejection::none && (is_equal || !has_overlap))
     source_epoch_ = LeaderEpoch();
@@ -175,10 +175,10 @@ void MirrorCursor::end_search() {
       *fork_ <= std::min(log_.start, source_end_))
     window_.common_end = std::max(window_.common_end, *fork_);
   const Offset common = std::max(window_.common_end, Offset(0));
-  differs_from_ = common > Offset(0) ? common : window_.limit;
+  differs_from_ = common > Offset(0) || (is_adopted_ && fork_) ? common : window_.limit;
   // The permission may have ended during the search.
   go(allows_differences_ ? Step::truncate : Step::ask_bounds,
-     log_.is_compacted && log_.is_outdated ? Offset(0) : common);
+     log_.lacks_start || (log_.is_compacted && log_.is_outdated) ? Offset(0) : common);
 }
 
 void MirrorCursor::on_accepted() {

@@ -52,9 +52,10 @@ struct ModelLog {
 
 // Returns the number of comparisons.
 int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source) {
-  cursor.on_bounds({local.start, local.end, local.is_compacted, false, local.is_outdated, Offset(0),
-                    local.is_purged, local.start},
-                   source.start, source.end);
+  cursor.on_bounds(
+      {local.start, local.end, local.is_compacted, false, local.is_outdated, Offset(0),
+       local.is_purged, local.start, local.start == local.end && local.start > source.start},
+      source.start, source.end);
   int probes = 0;
   for (; cursor.step() == Step::compare && probes < 100; ++probes) {
     EXPECT_GE(cursor.offset(), std::max(local.start, source.start));

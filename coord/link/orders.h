@@ -70,6 +70,12 @@ struct TailSurvey {
   bool lacks_groups = false;  // A coordinator is still loading.
 };
 
+enum class Realignment {
+  reversal,
+  any,  // A log that lacks the source's oldest records is also copied again.
+  ended,
+};
+
 struct LinkOrders {
   std::string link{};
   int64_t revision = 0;  // A broker with an older one reads the link again first.
@@ -81,7 +87,7 @@ struct LinkOrders {
   std::vector<MirrorCut> cuts{};      // to which the broker lowers the offsets of its groups
   ForkOffsets forks{};                // of a planned reversal, for OrderResults::survey
   bool forgets_lost_mirrors = false;  // see LogDirectories::lost_mirrors()
-  bool ends_realignment = false;      // The mirrors in `realigned` lose their permission.
+  Realignment realignment = Realignment::reversal;  // of the mirrors in `realigned`
 };
 
 enum class PartitionPhase {
@@ -113,6 +119,8 @@ struct PartitionProgress {
   int32_t source_epoch = -1;  // of the last copied batch
   bool has_checked_followers = false, is_under_min_isr = false, has_transactions = false;
   bool lacks_start = false;  // The source has older records, which have not expired.
+  bool is_outdated = false;  // see MirrorCursor::LocalLog
+  int32_t last_epoch = -1;   // of the last batch
 
   // A lag of 0 means nothing while the source is silent, or the logs may differ.
   void hide_unproven_lag() {

@@ -50,8 +50,10 @@ Protection worst_partition(const std::string& topic, const Mirror& mirror,
   return worst;
 }
 
-bool has_copied(const Upstream& upstream, const Protection& own, const LinkFacts& facts) {
-  return own.age_ms >= 0 && facts.polled_at - Duration::millis(own.age_ms) >= upstream.seen_at;
+bool has_copied(const Mirror& mirror, const Upstream& upstream, const Protection& own,
+                const LinkFacts& facts) {
+  return own.age_ms >= 0 && facts.polled_at - Duration::millis(own.age_ms) >= upstream.seen_at &&
+         facts.progress.committed_offsets(mirror) >= upstream.committed_offsets;
 }
 
 LinkGap gap_of_tail(const std::string& topic, const SourceTail& tail, MonoTime now) {
@@ -100,16 +102,17 @@ Protection protection_of(const Link& link, const std::string& topic, const LinkF
   limit_to(is_whole ? facts.listed_at : std::nullopt);
   if (!is_listed) add_risk(Risk::unknown, "has not been looked up in the source yet.");
   if (!is_whole) add_risk(Risk::incomplete, "has more partitions in the source.");
-  if (const auto found = facts.upstream.find(topic);
-      found != facts.upstream.end() && guard_on("L20")) {
-    const Upstream& upstream = found->second;
-    limit_to(has_copied(upstream, own, facts) ? upstream.complete_at : upstream.copied_up_to);
-    if (!upstream.problem.empty()) add_risk(Risk::incomplete, upstream.problem);
-    if (result.age_ms < 0) add_risk(Risk::lag, "has not caught up with the source yet.");
-  }
   if (result.age_ms > 2 * (kLagWarning.to_millis() + link.options.sync_interval_ms))
     add_risk(Risk::lag, "was last known to be complete " +
                             duration_text(Duration::millis(result.age_ms)) + " ago.");
+  if (const auto found = facts.upstream.find(topic);
+      found != facts.upstream.end() && guard_on("L20")) {
+    const Upstream& upstream = found->second;
+    limit_to(has_copied(mirror, upstream, own, facts) ? upstream.complete_at
+                                                      : upstream.copied_up_to);
+    if (!upstream.problem.empty()) add_risk(Risk::incomplete, upstream.problem);
+    if (result.age_ms < 0) add_risk(Risk::lag, "has not caught up with the source yet.");
+  }
   return result;
 }
 
@@ -136,11 +139,13 @@ void note_upstream(LinkFacts& facts, const Link& link, const std::vector<LinkRep
       upstream.problem =
           "is a mirror in the source too, and not protected there. `quokka link status` on the "
           "source says why.";
+    if (there.committed_offsets < upstream.committed_offsets) upstream.complete_at.reset();
     if (upstream.complete_at &&
-        !has_copied(upstream, worst_partition(topic, mirror, facts.progress), facts))
+        !has_copied(mirror, upstream, worst_partition(topic, mirror, facts.progress), facts))
       continue;
     upstream.copied_up_to = std::exchange(upstream.complete_at, std::nullopt);
     upstream.seen_at = now;
+    upstream.committed_offsets = there.committed_offsets;
     if (there.protection.age_ms >= 0)
       upstream.complete_at = asked_at - Duration::millis(there.protection.age_ms);
   }

@@ -23,6 +23,7 @@ struct Upstream {
   int64_t lag_records = -1;
   // At `seen_at`, it had all that was written up to `complete_at`.
   MonoTime seen_at{};
+  int64_t committed_offsets = 0;  // It may lose some of them before they are copied.
   std::optional<MonoTime> complete_at{};
   std::optional<MonoTime> copied_up_to{};  // an earlier `complete_at` whose records are here
 };

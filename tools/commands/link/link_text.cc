@@ -140,7 +140,10 @@ std::string promotion_text(const LinkReport& link, const std::set<std::string>& 
           {mirror.topic, std::to_string(index), std::to_string(mirror.end_offsets[index])});
     for (const links::ForcedAbort& each : promotion.aborted)
       aborts.push_back({mirror.topic, std::to_string(each.partition),
-                        std::to_string(each.producer_id), std::to_string(each.first_offset)});
+                        std::to_string(each.producer_id), std::to_string(each.first_offset),
+                        each.may_be_visible
+                            ? "If the source committed it, its first records stay visible."
+                            : ""});
     unlisted += promotion.aborted_count - std::ssize(promotion.aborted);
     if (!promotion.is_failover) continue;
     oldest_ms = std::min(oldest_ms, promotion.offsets_at_ms);
@@ -158,7 +161,7 @@ std::string promotion_text(const LinkReport& link, const std::set<std::string>& 
     text += "\n" + lags + "Records that the source got later are missing too.\n" + offsets;
   if (!aborts.empty())
     text += "\nThese transactions were open, and are aborted here:\n" +
-            text_of_table({"TOPIC", "PARTITION", "PRODUCER-ID", "FIRST-OFFSET"}, aborts,
+            text_of_table({"TOPIC", "PARTITION", "PRODUCER-ID", "FIRST-OFFSET", "NOTE"}, aborts,
                           TableForm::compact);
   if (unlisted > 0) text += fmt::format("The brokers' logs list {} more.\n", unlisted);
   if (!lags.empty() && aborts.empty() && unlisted == 0) text += "No transaction was open.\n";
