@@ -381,7 +381,7 @@ TEST_F(TieredMirrorTest, M5AFailoverAfterTheLossOfTheLocalLogReportsAnIncomplete
   EXPECT_EQ(b.facts().last_stable_offset, Offset(0));
   for (const int32_t epoch : {3, kEpochsPerEra + 4})
     EXPECT_EQ(lead_alone(b.on, epoch).seal(testing::kNow, testing::kNow, true)->aborted,
-              (std::vector<ForcedAbort>{{0, 7, 0}}));
+              (std::vector<ForcedAbort>{{0, 7, 0, true}}));
 }
 
 TEST(FetchBudget, HoldsTheThrottleAndSharesTheMemory) {

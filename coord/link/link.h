@@ -44,6 +44,8 @@ struct Promotion {
   std::vector<ForcedAbort> aborted{};
   int64_t at_ms = 0;
   int64_t offsets_at_ms = -1;  // when the copied group offsets were read, or -1 if that is unknown
+  bool has_differed = false;   // The clusters may also differ below the fork offsets.
+  bool was_on_trial = false;   // It may be an unrelated topic that was adopted by mistake.
 
   bool operator==(const Promotion&) const = default;
 };

@@ -211,7 +211,9 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
   std::map<std::string, const MirrorReport*> promoted;
   for (const MirrorReport& mirror : forward.mirrors) {
     const bool is_gone = view.topic(mirror.source_topic) == nullptr;
-    if (mirror.state != "promoted" || (is_gone && selectors.empty())) continue;
+    if (mirror.state != "promoted" ||
+        (selectors.empty() && (is_gone || (mirror.promotion && mirror.promotion->was_on_trial))))
+      continue;
     candidates.mirrors[mirror.source_topic];
     promoted[mirror.source_topic] = &mirror;
   }

@@ -45,7 +45,7 @@ constexpr auto names_of(PartitionPhase) {
 FIELDS(ForcedAbort, FIELD(partition), FIELD(producer_id), FIELD(first_offset),
        FIELD(may_be_visible))
 FIELDS(Promotion, FIELD(is_failover), FIELD(lag_records), FIELD(lag_at_ms), FIELD(aborted_count),
-       FIELD(aborted), FIELD(at_ms), FIELD(offsets_at_ms))
+       FIELD(aborted), FIELD(at_ms), FIELD(offsets_at_ms), FIELD(has_differed), FIELD(was_on_trial))
 FIELDS(Mirror, FIELD(id), FIELD(reversed_id), FIELD(topic_id), FIELD(source_topic),
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(is_paused),
        FIELD(since_ms), FIELD(attempt), FIELD(stopped_partitions), FIELD(stop_reason),

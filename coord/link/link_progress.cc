@@ -59,6 +59,14 @@ int32_t epoch_after_fork(const Mirror& mirror, const PartitionProgress& partitio
   return has_copied ? partition.last_epoch : partition.leader_epoch;
 }
 
+bool is_known_to_differ(const Mirror& mirror, const LinkProgress& progress) {
+  for (int32_t index = 0; index < mirror.partition_count; ++index)
+    if (const auto* found = progress.find(mirror, index);
+        found != nullptr && (found->phase == PartitionPhase::detached || found->lacks_start))
+      return true;
+  return mirror.state == MirrorState::reversing || !mirror.stopped_partitions.empty();
+}
+
 void finish_promotion(Mirror& mirror, const LinkProgress& progress, size_t& stored_aborts) {
   mirror.state = MirrorState::promoted;
   mirror.fork_offsets.clear();
@@ -233,6 +241,8 @@ void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is
     });
     mirror.promotion = {is_failover, is_known ? lag : -1, is_known ? now.ms - silent_ms : -1};
     mirror.promotion.at_ms = now.ms;
+    mirror.promotion.has_differed = is_failover && is_known_to_differ(mirror, progress);
+    mirror.promotion.was_on_trial = mirror.is_on_trial();
     if (offsets_at_ms.contains(topic)) mirror.promotion.offsets_at_ms = offsets_at_ms.at(topic);
     mirror.source_epochs.clear();
     mirror.origins.clear();

@@ -388,6 +388,20 @@ TEST(Reversal, NamesTheMatchingTopicsThatTheOtherClusterNeverGot) {
   EXPECT_EQ(topics_left_out(forward, *view_with("payments", {})), Names());
 }
 
+TEST(Reversal, ATopicThatWasAdoptedByMistakeCountsAsMissingAndIsReplacedOnlyByName) {
+  Link link = link_of_orders(MirrorState::reversing);
+  link.mirrors["orders"].is_adopted = true;
+  begin_promotion(link, {"orders"}, true, {}, WallTime{1});
+  link.mirrors["orders"].state = MirrorState::promoted;
+  const auto found =
+      find_new_mirrors(link, source_with({"orders"}), {}, *view_with("orders", {2, 2}), {});
+  EXPECT_SAYS(found->missing.at("orders"), "differed");
+  Link theirs;
+  for (const Names& named : {Names(), Names{"orders"}})
+    EXPECT_EQ(*reverse_mirrors(theirs, stored_report_of(link), named, *view_with("orders", {3, 3})),
+              named);
+}
+
 TEST(Reversal, WaitsOnlyForTheGroupsThatATruncationMayConcern) {
   TailSurvey survey{{{"orders", 0, 5, 8}}, {{"billing", {"invoices"}}}};
   EXPECT_EQ(*plan_tails(survey), Names{"Set aside offsets 5 to 7 of orders-0."});

@@ -182,8 +182,9 @@ std::vector<LinkGap> gaps_of(const Link& link, const LinkFacts& facts,
     if (moved.is_split)
       gaps.push_back(
           {"link-offsets", "",
-           fmt::format("Group {} is in use in both clusters, so its offsets on {} are not copied.",
-                       group, list_text({moved.topics.begin(), moved.topics.end()})),
+           fmt::format(
+               "Group {} has been used in both clusters, so its offsets on {} are not copied.",
+               group, list_text({moved.topics.begin(), moved.topics.end()})),
            "Stop its consumers in one cluster. To copy the source's offsets again, delete the "
            "group here with kafka-consumer-groups.sh or kafka-share-groups.sh --delete."});
   const int64_t age_max_ms = kLagWarning.to_millis() + link.options.sync_interval_ms;

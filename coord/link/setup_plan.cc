@@ -190,6 +190,10 @@ Status SetupPlan::plan_reversal(const std::vector<LinkReport>& theirs) {
                   link_.options.source_servers, topics->empty() ? "none" : list_text(*topics)),
       "Copy what the other cluster has got since its promotion.",
       "Move the records that only this cluster has into directories with the suffix -stray."};
+  for (const MirrorReport& each : forward->mirrors)
+    if (each.promotion && (command_.selected_topics.empty() ||
+                           std::ranges::binary_search(*topics, each.source_topic)))
+      warn_of(each.source_topic, *each.promotion);
   std::vector<std::string> own = topics_left_out(*forward, *here_.view);
   std::erase_if(own,
                 [this](const std::string& topic) { return !unpromoted(link_, {topic}).empty(); });
@@ -200,12 +204,26 @@ Status SetupPlan::plan_reversal(const std::vector<LinkReport>& theirs) {
   return {};
 }
 
+void SetupPlan::warn_of(const std::string& topic, const Promotion& promotion) {
+  if (promotion.was_on_trial && command_.selected_topics.empty())
+    report_.warnings.push_back("Topic " + topic +
+                               " stays as it is, because its adoption has failed. To replace its "
+                               "records, name it with --topic.");
+  else if (promotion.has_differed)
+    report_.warnings.push_back(
+        "Topic " + topic +
+        " differed between the clusters before its promotion, so older records may be set aside "
+        "too. Read its -stray directories before you delete them.");
+}
+
 Status SetupPlan::plan_revert() {
   const auto topics = select_existing_mirrors(link_, command_.selected_topics, *here_.view);
   if (!topics) return topics.error();
   for (const std::string& topic : *topics) {
     Mirror& mirror = link_.mirrors.at(topic);
     const TopicView* local = here_.view->topic(mirror.topic_id);
+    warn_of(topic, mirror.promotion);
+    if (mirror.promotion.was_on_trial && command_.selected_topics.empty()) continue;
     if (mirror.state == MirrorState::creating || mirror.state == MirrorState::mirroring) continue;
     if (mirror.state == MirrorState::promoting)
       return invalid_request("The promotion of topic " + topic +

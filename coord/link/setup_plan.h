@@ -50,6 +50,8 @@ class SetupPlan {
  private:
   Status plan_reversal(const std::vector<LinkReport>& theirs);
   Status plan_revert();
+  // Warns if the offsets of the promotion do not tell which records are set aside.
+  void warn_of(const std::string& topic, const Promotion& promotion);
   Status plan_adoption(NewMirrors& found);
   Status plan_new_mirrors(const NewMirrors& found);
   // Checks a topic of this cluster that becomes a mirror.

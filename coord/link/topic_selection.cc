@@ -20,9 +20,15 @@ std::string why_abandoned(const Link& link, const std::string& topic, const Sour
                           const ClusterView& view) {
   const Mirror& mirror = link.mirrors.at(topic);
   if (mirror.state != MirrorState::promoted) return "";
-  if (view.topic(mirror.topic_id) == nullptr) return "it was promoted and then deleted here";
-  const bool is_replaced = find_source_topic(source, mirror).code() == kSourceTopicGone;
-  return is_replaced ? "it was promoted here, and then replaced in the source" : "";
+  const std::string advice = ". `quokka link resume --topic " + topic +
+                             "` copies it again, once no such topic exists here";
+  if (view.topic(mirror.topic_id) == nullptr)
+    return "it was promoted and then deleted here" + advice;
+  if (find_source_topic(source, mirror).code() == kSourceTopicGone)
+    return "it was promoted here, and then replaced in the source" + advice;
+  return mirror.promotion.has_differed && !mirror.is_reversed
+             ? "it differed from the source when it was made writable here"
+             : "";
 }
 
 std::map<std::string, std::string> taken_names(const ClusterView& view, const LinkTable& links) {
@@ -94,8 +100,8 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
     const std::string bare = source_name.substr(options.source_prefix.size());
     const std::string local = options.prefix + bare;
     const bool is_known = link.mirrors.contains(local);
-    std::string why = is_known ? why_abandoned(link, local, source, view) : "";
-    if ((is_known && why.empty()) || is_internal_topic(bare) ||
+    const std::string abandoned = is_known ? why_abandoned(link, local, source, view) : "";
+    if ((is_known && abandoned.empty()) || is_internal_topic(bare) ||
         (is_cluster_topic(bare) && std::ranges::count(options.topics, bare) == 0) ||
         !included->matches(bare) || excluded->matches(bare))
       continue;
@@ -103,9 +109,9 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
                         .source_topic_id = topic.id,
                         .partition_count = static_cast<int32_t>(topic.leaders.size())};
     if (!taken) taken = taken_names(view, links);
+    std::string why;
     if (is_known) {
-      why += ". `quokka link resume --topic " + local +
-             "` copies it again, once no such topic exists here";
+      why = abandoned;
     } else if (topic.error != ErrorCode::NONE || topic.leaders.empty()) {
       why = fmt::format("the source describes no partitions of it ({})", name(topic.error));
     } else if (!is_valid_topic_name(local)) {

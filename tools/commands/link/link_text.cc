@@ -146,7 +146,9 @@ std::string promotion_text(const LinkReport& link, const std::set<std::string>& 
                             : ""});
     unlisted += promotion.aborted_count - std::ssize(promotion.aborted);
     if (!promotion.is_failover) continue;
-    oldest_ms = std::min(oldest_ms, promotion.offsets_at_ms);
+    if (promotion.has_differed)
+      lags += "Topic " + mirror.topic + " may also differ from the source before these offsets.\n";
+    if (!promotion.was_on_trial) oldest_ms = std::min(oldest_ms, promotion.offsets_at_ms);
     if (link.options.copies_offsets && promotion.offsets_at_ms == oldest_ms)
       offsets = offsets_text(promotion);
     lags += promotion.lag_records < 0
