@@ -38,7 +38,8 @@ LinkControl::LinkControl(NodeContext& context, LinkStore& store, LinkPtr link)
       store_(store),
       link_(std::move(link)),
       source_(context, context.loop(), *link_),
-      brokers_(context.broker_client("link-" + link_->name + "-orders", kPollTimeout)) {}
+      brokers_(context.broker_client("link-" + link_->name + "-orders", kPollTimeout)),
+      facts_{.cluster_id = cluster_id()} {}
 
 const std::string& LinkControl::cluster_id() const {
   return context_.services().get<const BrokerIdentity>().cluster_id;

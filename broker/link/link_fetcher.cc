@@ -290,6 +290,10 @@ std::vector<MirrorProgress> LinkFetcher::progress() {
   std::vector<MirrorProgress> mirrors;
   const MonoTime now = scope_.loop().now();
   for (const auto& [name, partition] : partitions_) {
+    // The replica may have been truncated or deleted since the last find_partitions().
+    if (!facts_of(*partition->log.replica())
+             .role.is(RoleState::Role::leader, partition->log.epoch()))
+      continue;
     if (mirrors.empty() || mirrors.back().mirror != partition->mirror_id)
       mirrors.push_back({partition->mirror_id, partition->attempt});
     if (partition->lane != nullptr) partition->lane->credit(*partition);
@@ -298,6 +302,8 @@ std::vector<MirrorProgress> LinkFetcher::progress() {
       place(partition);
     }
     PartitionProgress& told = mirrors.back().partitions.emplace_back(partition->progress(now));
+    if (may_differ_until_.contains(partition->mirror_id) && told.phase != PartitionPhase::copying)
+      told.proof_age_ms = PartitionProgress::kProofIsVoid;
     std::string why = partition->lane == nullptr ? "" : partition->lane->why_overdue();
     if (why.empty()) continue;
     told.phase = PartitionPhase::stalled;

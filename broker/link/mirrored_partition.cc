@@ -144,6 +144,7 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   told.is_outdated = is_outdated(*facts.config, now);
   told.last_epoch = log.replica()->state().last_epoch.value;
   if (cursor.is_proven()) proven_at_ = lag.complete_at();
+  if (cursor.step() == Step::truncate) proven_at_.reset();
   if (proven_at_) told.proof_age_ms = (now - *proven_at_).to_millis();
   lag.describe(now, told);
   const auto in = [&told](PartitionPhase phase, std::string why = "") {

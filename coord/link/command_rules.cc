@@ -319,7 +319,7 @@ Result<std::string> why_not_copying(const Link& link, const LinkCommand& command
       else if (must_catch_up && found->lag_records > 0 &&
                (found->lag_ms > kCaughtUpLagMs || !found->has_caught_up))
         lag += found->lag_records;
-      else if (must_catch_up && found->silent_ms > 0)
+      else if (found->silent_ms > 0)
         obstacle = "The source has not responded about topic " + topic + " yet.";
     }
     const Protection protection = protection_of(link, topic, facts, now);

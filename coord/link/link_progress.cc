@@ -160,7 +160,8 @@ void LinkProgress::inherit_partition(const MirrorKey& key, PartitionProgress the
   if (then.phase == PartitionPhase::sealed) now = then;
   const bool differed =
       then.phase == PartitionPhase::stopped || then.phase == PartitionPhase::detached;
-  if (now.proof_age_ms < 0 && now.high_watermark >= then.high_watermark && !differed)
+  if (now.proof_age_ms == -1 && now.high_watermark >= then.high_watermark && !differed &&
+      !then.lacks_start)
     now.proof_age_ms = then.proof_age_ms;
   if (now.source_end >= 0 || then.source_end < 0) return;
   now.source_end = then.source_end;

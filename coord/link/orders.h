@@ -116,6 +116,8 @@ struct PartitionProgress {
   bool has_caught_up = false;  // with the end that the source had when this leader first asked
   // The partition has committed all records that the source had this long ago. -1 is unknown.
   int64_t proof_age_ms = -1;
+  // The log may be truncated at any moment, so an earlier proof does not count either.
+  static constexpr int64_t kProofIsVoid = -2;
   int32_t source_epoch = -1;  // of the last copied batch
   bool has_checked_followers = false, is_under_min_isr = false, has_transactions = false;
   bool lacks_start = false;  // The source has older records, which have not expired.

@@ -95,6 +95,10 @@ Protection protection_of(const Link& link, const std::string& topic, const LinkF
   if (result.age_ms > kLagWarning.to_millis())
     add_risk(Risk::lag,
              "is " + duration_text(Duration::millis(result.age_ms)) + " behind its source.");
+  if (std::ranges::binary_search(mirror.origins, facts.cluster_id))
+    add_risk(Risk::incomplete,
+             "is in a loop of mirrors, so no cluster takes writes. Run `quokka link failover` on "
+             "the cluster with the highest end offsets.");
   // The source may have added partitions since it was listed.
   const auto count = facts.source_partitions.find(topic);
   const bool is_listed = count != facts.source_partitions.end();

@@ -54,6 +54,7 @@ struct LinkFacts {
   std::map<std::string, MovedGroup> moved_groups{};
   std::map<std::string, int64_t> offsets_at_ms{};  // when each mirror's group offsets were read
   bool source_lacks_coordinator = false;
+  std::string cluster_id{};                    // of this cluster
   std::set<std::string> coordinator_topics{};  // that the applications need
   std::vector<std::string> obstacles{};        // see find_obstacles()
 };

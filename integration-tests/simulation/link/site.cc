@@ -158,7 +158,8 @@ void Site::read_feeds() {
       const bool is_new = mirrors_.insert(mirror.id).second;
       if (is_new && !mirror.is_adopted) handed_over_at_[topic] = now;
       // The brokers remember a promotion that a restored ZooKeeper lacks.
-      if (mirror.state == links::MirrorState::promoted) promoted_.insert(mirror.id);
+      if (mirror.state == links::MirrorState::promoted && promoted_.insert(mirror.id).second)
+        state_.relinked_at = now;  // Only now can the topic get records of its own.
       if (mirror.state == links::MirrorState::promoting || promoted_.contains(mirror.id)) continue;
       const auto known = earlier.extract(topic);
       const MonoTime seen_at = known && !is_new ? known.mapped().seen_at : now;
