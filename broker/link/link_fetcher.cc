@@ -223,12 +223,14 @@ void LinkFetcher::route(MirroredPartition& partition, const SourceCluster& clust
 
 void LinkFetcher::allow_differences(const std::vector<Uuid>& mirrors, Realignment realignment) {
   if (mirrors.empty()) return;
+  const std::set<Uuid> named(mirrors.begin(), mirrors.end());
   for (const Uuid& id : mirrors) {
     may_differ_until_.erase(id);
     if (realignment != Realignment::ended)
       may_differ_until_[id] = scope_.loop().now() + kPermissionLifetime;
   }
   for (const auto& [name, partition] : partitions_) {
+    if (!named.contains(partition->mirror_id)) continue;
     const bool may_differ = may_differ_until_.contains(partition->mirror_id);
     partition->cursor.allow_differences(may_differ);
     partition->may_copy_again = may_differ && realignment == Realignment::any;

@@ -130,11 +130,12 @@ Async<bool> MirrorChecker::ask_bounds(Items items) {
       MirrorCursor::LocalLog log = local_log_of(partition, facts, now);
       const auto kept = retained.find(partition.source);
       const bool has_failed = kept != retained.end() && !kept->second;
+      if (has_failed && partition.is_on_trial) return partition.fail(kept->second.error(), now);
       const bool is_known = kept != retained.end() && !has_failed;
       const bool lacks =
           is_known ? *kept->second < log.first : partition.is_on_trial && *start < log.first;
       log.lacks_start = lacks && (partition.may_copy_again || partition.is_on_trial);
-      partition.lacked_end = lacks || has_failed ? log.first : Offset();
+      partition.lacked_end = lacks ? log.first : Offset();
       partition.recheck_at = has_failed ? std::optional(now + Duration::seconds(10)) : std::nullopt;
       partition.checked_config = facts.config;
       partition.log_end = facts.log_end;

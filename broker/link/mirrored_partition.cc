@@ -172,7 +172,10 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   if (!cursor.is_proven() || awaits_deletion()) return in(PartitionPhase::checking);
   if (unreplicated_bytes_ > kUnreplicatedBytesMax && told.silent_ms > 0)
     return in(PartitionPhase::stalled, "Its replicas in this cluster do not commit its records.");
-  return in(PartitionPhase::copying);
+  if (!recheck_at || facts.log_start <= source_start) return in(PartitionPhase::copying);
+  told.proof_age_ms = PartitionProgress::kProofIsVoid;
+  return in(PartitionPhase::copying,
+            "It starts later than the source, whose ListOffsets by timestamp has failed.");
 }
 
 }  // namespace quokka::links

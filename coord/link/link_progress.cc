@@ -47,7 +47,8 @@ void store_source_epochs(Mirror& mirror, const LinkProgress& progress) {
 // Returns true if no in-sync replica still has records of its own.
 bool has_passed_fork(const Mirror& mirror, const PartitionProgress& partition) {
   const auto index = static_cast<size_t>(partition.partition);
-  return partition.phase == PartitionPhase::copying && !partition.is_outdated &&
+  return partition.phase == PartitionPhase::copying &&
+         (mirror.is_adopted || !partition.is_outdated) &&
          (index >= mirror.fork_offsets.size() || partition.has_checked_followers ||
           partition.high_watermark > mirror.fork_offsets[index]);
 }
@@ -163,6 +164,12 @@ void LinkProgress::inherit_partition(const MirrorKey& key, PartitionProgress the
   if (now.proof_age_ms == -1 && now.high_watermark >= then.high_watermark && !differed &&
       !then.lacks_start)
     now.proof_age_ms = then.proof_age_ms;
+  // Only a response of the source can show that the logs agree again.
+  if (then.phase == PartitionPhase::detached && now.phase <= PartitionPhase::stalled &&
+      (now.source_end < 0 || now.phase == PartitionPhase::idle)) {
+    now.phase = then.phase;
+    now.problem = then.problem;
+  }
   if (now.source_end >= 0 || then.source_end < 0) return;
   now.source_end = then.source_end;
   now.lacks_start = then.lacks_start;

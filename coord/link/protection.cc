@@ -28,6 +28,7 @@ Protection protection_of_partition(const PartitionProgress* found) {
     return {Risk::unknown, age, "It is being compared with the source."};
   if (found->is_under_min_isr)
     return {Risk::unready, age, "It has fewer in-sync replicas than min.insync.replicas."};
+  if (age < 0 && !found->problem.empty()) return {Risk::unknown, -1, found->problem};
   if (age < 0) return {Risk::lag, -1, "It has not caught up with the source yet."};
   return {Risk::none, age};
 }
@@ -106,23 +107,28 @@ Protection protection_of(const Link& link, const std::string& topic, const LinkF
   limit_to(is_whole ? facts.listed_at : std::nullopt);
   if (!is_listed) add_risk(Risk::unknown, "has not been looked up in the source yet.");
   if (!is_whole) add_risk(Risk::incomplete, "has more partitions in the source.");
-  if (result.age_ms > 2 * (kLagWarning.to_millis() + link.options.sync_interval_ms))
-    add_risk(Risk::lag, "was last known to be complete " +
-                            duration_text(Duration::millis(result.age_ms)) + " ago.");
+  int64_t interval_ms = link.options.sync_interval_ms;
   if (const auto found = facts.upstream.find(topic);
       found != facts.upstream.end() && guard_on("L20")) {
     const Upstream& upstream = found->second;
+    interval_ms += upstream.sync_interval_ms;
     limit_to(has_copied(mirror, upstream, own, facts) ? upstream.complete_at
                                                       : upstream.copied_up_to);
     if (!upstream.problem.empty()) add_risk(Risk::incomplete, upstream.problem);
     if (result.age_ms < 0) add_risk(Risk::lag, "has not caught up with the source yet.");
   }
+  if (result.age_ms > 2 * (kLagWarning.to_millis() + interval_ms))
+    add_risk(Risk::lag, "was last known to be complete " +
+                            duration_text(Duration::millis(result.age_ms)) + " ago.");
   return result;
 }
 
 void note_upstream(LinkFacts& facts, const Link& link, const std::vector<LinkReport>& theirs,
                    MonoTime asked_at, MonoTime now) {
   std::map<std::string, const MirrorReport*> mirrors;
+  int32_t interval_ms = 0;
+  for (const LinkReport& other : theirs)
+    interval_ms = std::max(interval_ms, other.options.sync_interval_ms);
   for (const LinkReport& other : theirs)
     for (const MirrorReport& mirror : other.mirrors)
       if (mirror.state != "promoted") mirrors[mirror.topic] = &mirror;
@@ -137,6 +143,7 @@ void note_upstream(LinkFacts& facts, const Link& link, const std::vector<LinkRep
       there.protection = {Risk::none, there.lag_ms + MirrorLag::kSilenceMax.to_millis()};
     Upstream& upstream = facts.upstream[topic] = earlier[topic];
     upstream.lag_records = there.lag_records;
+    upstream.sync_interval_ms = interval_ms;
     upstream.problem.clear();
     // The reasons of a loop of mirrors would grow with every round.
     if (there.protection.risk != Risk::none && there.protection.risk != Risk::unready)

@@ -21,6 +21,7 @@ inline constexpr Duration kLagWarning = Duration::seconds(60);
 struct Upstream {
   std::string problem{};  // why it is not protected there
   int64_t lag_records = -1;
+  int64_t sync_interval_ms = 0;  // the longest one of the source's links
   // At `seen_at`, it had all that was written up to `complete_at`.
   MonoTime seen_at{};
   int64_t committed_offsets = 0;  // It may lose some of them before they are copied.

@@ -122,6 +122,10 @@ Status SetupPlan::plan_topics(const Result<std::vector<LinkReport>>& their_links
   Status status = action == LinkAction::reverse ? plan_reversal(*their_links) : Status();
   if (action == LinkAction::revert) status = plan_revert();
   if (!status) return status;
+  if (!taken_.empty())
+    report_.steps.emplace_back(
+        "Set a whole partition aside and copy it again if compaction or retention has passed the "
+        "promotion.");
   Result<NewMirrors> found = find_new_mirrors(link_, source_, echoes_, *here_.view, here_.links);
   status = found ? plan_adoption(*found) : found.error();
   return status ? plan_new_mirrors(*found) : status;

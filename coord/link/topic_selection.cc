@@ -27,7 +27,9 @@ std::string why_abandoned(const Link& link, const std::string& topic, const Sour
   if (find_source_topic(source, mirror).code() == kSourceTopicGone)
     return "it was promoted here, and then replaced in the source" + advice;
   return mirror.promotion.has_differed && !mirror.is_reversed
-             ? "it differed from the source when it was made writable here"
+             ? "it differed from the source when it was made writable here. `quokka link revert "
+               "--topic " +
+                   topic + "` sets its own records aside"
              : "";
 }
 
