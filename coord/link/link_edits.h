@@ -7,6 +7,7 @@
 
 #include "coord/link/command.h"
 #include "coord/view/cluster_view.h"
+#include "protocol/base/time.h"
 
 namespace quokka::links {
 
