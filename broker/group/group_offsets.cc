@@ -101,9 +101,6 @@ GroupOffsets::Committed GroupOffsets::on_commit(const OffsetCommit& commit, Grou
       committed.partitions[i] = ErrorCode::UNSTABLE_OFFSET_COMMIT;
     } else {
       write.records.push_back({commit.group, each.partition, each.record, std::nullopt});
-      if (!write.transaction) continue;
-      const auto current = group->offsets.find(each.partition);
-      if (current != group->offsets.end() && each.record.offset < current->second.record.offset) write.transaction->sender.rewinds_offsets = true;
     }
   }
   if (!write.records.empty()) committed.effects.writes.push_back(std::move(write));

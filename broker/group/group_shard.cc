@@ -112,6 +112,8 @@ void GroupShard::describe_consumer_group(const std::string& group, Function<void
 void GroupShard::commit(const OffsetCommit& commit, Function<void(std::vector<ErrorCode>)> done) {
   if (shares_.has(commit.group)) return done(std::vector<ErrorCode>(commit.partitions.size(), ErrorCode::GROUP_ID_NOT_FOUND));
   GroupCore::Committed committed = core_.on_offset_commit(commit, now());
+  for (GroupWrite& write : committed.effects.writes)
+    if (write.transaction) write.transaction->sender.has_harmless_offsets = loaded_transactions_.is_harmless(commit, loop_.wall_now());
   if (committed.effects.writes.empty()) {
     perform(std::move(committed.effects));
     return done(std::move(committed.partitions));
@@ -348,13 +350,16 @@ void GroupShard::apply(const JournalRecord& record) {
   if (!decoded) {
     log_error("Ignoring a record of {}: the record at offset {} cannot be loaded: {}", partition_, record.batch_offset, decoded.error().message);
   } else if (*decoded && !session_ledger_.apply(**decoded, record.headers)) {
-    core_.apply(**decoded, record.batch_offset, record.transaction, now());
+    const GroupTime time = now();
+    loaded_transactions_.apply(**decoded, record.transaction, time.wall);
+    core_.apply(**decoded, record.batch_offset, record.transaction, time);
   }
 }
 
 void GroupShard::apply_marker(ProducerId producer, bool committed) { core_.apply_marker(producer, committed); }
 
 void GroupShard::on_loaded() {
+  loaded_transactions_.on_loaded();
   perform(core_.on_loaded(now()));
   deleted_topics_.on_loaded();
   shares_.on_loaded();
@@ -369,6 +374,7 @@ void GroupShard::on_loaded() {
 void GroupShard::on_unloaded() {
   session_check_.restart();
   session_ledger_ = {};
+  loaded_transactions_ = {};
   deleted_topics_.on_unloaded();
   shares_.on_unloaded();
   perform(core_.on_unloaded());

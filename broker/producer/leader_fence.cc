@@ -1,15 +1,9 @@
 #include "broker/producer/leader_fence.h"
 
-#include <algorithm>
-
-#include "broker/producer/sequences.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
 namespace {
-
-// This is half of librdkafka's default. A client with a shorter backoff merely has to reconnect.
-constexpr Duration kRetryBackoffMin = Duration::millis(50);
 
 // Returns true if AbortFence cannot check a batch that was sent to an earlier leadership.
 bool needs_live_connection(const ProducerEntry& stored, const Sender& sender) {
@@ -22,20 +16,6 @@ bool needs_live_connection(const ProducerEntry& stored, const Sender& sender) {
 }
 
 }  // namespace
-
-// Offsets all have the same sequence number, and are not pipelined. After a leader change, an
-// earlier batch can follow a later one without being a retry.
-bool LeaderFence::Challenge::is_met_by(const Sender& sender, const ProducerBatch& batch,
-                                       MonoTime now) {
-  const int32_t sequence = batch.base_sequence;
-  if (sender.connected_at != connected_at || is_later_sequence(first_sequence, sequence))
-    *this = {sender.connected_at, now, sequence, sequence};
-  else if (is_later_sequence(sequence, last_sequence))
-    last_sequence = sequence;
-  else
-    return true;
-  return false;
-}
 
 void LeaderFence::on_leading(LeaderEpoch epoch, bool is_continued, MonoTime now) {
   if (!is_continued) {
@@ -95,13 +75,10 @@ ErrorCode LeaderFence::admit(const ProducerBatch& batch, AppendOrigin origin, co
     if (!producer.records.precedes(sender)) return kLateRequest;
   } else if (!start_.precedes(sender, now) &&
              (is_offsets || needs_live_connection(*producers.find(batch.producer_id), sender))) {
-    if (!sender.is_librdkafka_2 || sender.rewinds_offsets) return kLateRequest;
-    // If all new leaders closed their connections at once, librdkafka would report that all brokers
-    // are down. Its re-bootstrap can then hang a transaction.
-    if (!producer.challenge.is_met_by(sender, batch, now))
-      return is_offsets ? ErrorCode::COORDINATOR_LOAD_IN_PROGRESS : ErrorCode::NOT_ENOUGH_REPLICAS;
-    // With socket.max.fails=0, a stalled connection delivers a request and its repetitions at once.
-    if (now - producer.challenge.began_at < kRetryBackoffMin) return kLateRequest;
+    // librdkafka can hang if its last connection closes. Harmless offsets do not show that the
+    // connection is in use, so the next ones are checked too.
+    const bool may_stay = sender.is_librdkafka_2 && sender.has_harmless_offsets && !has_aborted;
+    return may_stay ? ErrorCode::NONE : kLateRequest;
   }
   if (has_aborted) {
     const ProducerEntry stored = *producers.find(batch.producer_id);

@@ -33,19 +33,10 @@ class LeaderFence {
     int64_t transaction_number = -1;
     LastRequest request;
   };
-  // The requests that were rejected to test whether their connection is still in use.
-  struct Challenge {
-    MonoTime connected_at{}, began_at{};
-    int32_t first_sequence = -1, last_sequence = -1;
-
-    // Returns true if `batch` repeats a rejected request. Otherwise it records it as rejected.
-    bool is_met_by(const Sender& sender, const ProducerBatch& batch, MonoTime now);
-  };
   struct Producer {
     std::optional<Marker> marker;
     LastRequest records;
     ProducerEpoch records_epoch;
-    Challenge challenge;
     AbortFence after_abort;
   };
 

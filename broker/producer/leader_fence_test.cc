@@ -148,32 +148,35 @@ TEST_F(LeaderFenceTest, A10ADiscardedBatchIsRejectedAfterACommitAtAnotherLeader)
   EXPECT_EQ(produce(kafkajs, 1), ErrorCode::NONE);
 }
 
-TEST_F(LeaderFenceTest, A10LibrdkafkaKeepsItsConnectionToANewLeaderIfItRetries) {
-  const Sender old = connect(), current = connect();
+TEST_F(LeaderFenceTest, A10RepeatedCopiesOnAnOldConnectionDoNotPassANewLeader) {
+  const Sender old = connect();
   abort(connect());
   ASSERT_EQ(produce(connect(), 0), ErrorCode::NONE);
   commit();
   fence_.on_leading(LeaderEpoch(2), false, tick());
-  for (const int32_t sequence : {2, 1})
-    EXPECT_EQ(produce(old, sequence), ErrorCode::NOT_ENOUGH_REPLICAS);
-  for (const int32_t sequence : {1, 2})
-    EXPECT_EQ(produce(current, sequence), ErrorCode::NOT_ENOUGH_REPLICAS);
-  back_off();
-  for (const int32_t sequence : {1, 2, 3}) EXPECT_EQ(produce(current, sequence), ErrorCode::NONE);
-  EXPECT_EQ(produce(old, 4), kLateRequest);
+  for (int copy = 0; copy < 3; ++copy) {
+    EXPECT_EQ(produce(old, 1), kLateRequest);
+    EXPECT_EQ(commit_offsets(old), kLateRequest);
+    back_off();
+  }
+  EXPECT_EQ(produce(connect(), 1), ErrorCode::NONE);
 }
 
-TEST_F(LeaderFenceTest, A10LibrdkafkaRetriesItsOffsetsAtANewLeader) {
-  const Sender old = connect(), current = connect();
-  fence_.on_leading(LeaderEpoch(4), false, tick());
-  for (const Sender& sender : {old, current})
-    EXPECT_EQ(commit_offsets(sender), ErrorCode::COORDINATOR_LOAD_IN_PROGRESS);
-  EXPECT_EQ(commit_offsets(current), kLateRequest) << "this copy was sent before the rejection";
-  back_off();
-  Sender rewinding = current;
-  rewinding.rewinds_offsets = true;
-  EXPECT_EQ(commit_offsets(rewinding), kLateRequest);
-  EXPECT_EQ(commit_offsets(current), ErrorCode::NONE);
+TEST_F(LeaderFenceTest, A10HarmlessOffsetsDoNotVouchForTheirConnection) {
+  const Sender old = connect();
+  Sender harmless = old;
+  harmless.has_harmless_offsets = true;
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  EXPECT_EQ(commit_offsets(harmless), ErrorCode::NONE);
+  EXPECT_EQ(commit_offsets(old), kLateRequest);
+  abort(connect());
+  EXPECT_EQ(commit_offsets(harmless), kLateRequest);
+}
+
+TEST_F(LeaderFenceTest, ANewLeaderKeepsTheConnectionOfAProducerThatHasNotAborted) {
+  const Sender old = connect();
+  fence_.on_leading(LeaderEpoch(2), false, tick());
+  EXPECT_EQ(produce(old, 0), ErrorCode::NONE);
 }
 
 TEST_F(LeaderFenceTest, A10KafkajsSendsBatchesOnANewConnectionAfterAnAbort) {

@@ -71,12 +71,13 @@ class Proxy:
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
 
-    def deliver(self, stall: Stall) -> None:
+    def deliver(self, stall: Stall, part: slice = slice(None)) -> None:
         """Sends the requests of a stall that was removed from `stalls`, until they are handled."""
         assert stall.upstream, "No request was stalled"
-        handled = self.awaited[stall.upstream, stall.requests[-1][8:12]] = threading.Event()
+        requests = stall.requests[part]
+        handled = self.awaited[stall.upstream, requests[-1][8:12]] = threading.Event()
         with suppress(OSError):
-            stall.upstream.sendall(b"".join(stall.requests))
+            stall.upstream.sendall(b"".join(requests))
         wait_until(
             lambda: handled.is_set() or stall.upstream in self.closed, "a response or a close"
         )

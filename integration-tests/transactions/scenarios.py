@@ -4,10 +4,12 @@ Transaction N of a scenario writes the record N to each partition, and sends the
 """
 
 import argparse
+import json
 import os
 import re
 import shutil
 import signal
+import subprocess
 import sys
 import tempfile
 import time
@@ -180,6 +182,50 @@ def test_epoch_bump(scenario: Scenario) -> None:
     scenario.transact("commit", 2)
 
 
+def move_group_coordinators(setup: Setup, broker: int) -> None:
+    def leaders() -> dict[int, int]:
+        topic = setup.admin.list_topics(timeout=PATIENCE_S).topics["__consumer_offsets"]
+        return {index: each.leader for index, each in topic.partitions.items()}
+
+    moves = [
+        {"topic": "__consumer_offsets", "partition": index, "replicas": [broker]}
+        for index in leaders()
+    ]
+    plan = setup.brokers.directory / "plan.json"
+    plan.write_text(json.dumps({"version": 1, "partitions": moves}))
+    command = [setup.brokers.programs / "quokka-tools", "kafka-reassign-partitions", "--execute"]
+    command += ["--bootstrap-server", setup.bootstrap, "--reassignment-json-file", plan]
+    subprocess.run([*command, "--additional"], check=True, capture_output=True)
+    wait_until(lambda: set(leaders().values()) == {broker}, "the coordinators to move")
+
+
+def test_returning_coordinator(scenario: Scenario) -> None:
+    """Copies of committed offsets reach their coordinator in its next term, after a rewind."""
+    scenario.check_offset()
+    move_group_coordinators(scenario.setup, 1)
+    proxy = scenario.setup.proxies[1]
+    scenario.run("init-keeping-connections begin")
+    stall = proxy.stalls[scenario.name] = Stall(HELD_APIS["TxnOffsetCommit"])
+    with ThreadPoolExecutor(1) as pool:
+        sent = pool.submit(scenario.run, "offsets commit", 100)
+        wait_until(lambda: len(stall.requests) >= 2, "a repetition on the same connection")
+        move_group_coordinators(scenario.setup, 2)
+        sent.result()
+    scenario.run("begin offsets commit begin offsets", 5)
+    move_group_coordinators(scenario.setup, 1)
+    with scenario.consumer() as consumer:
+        # This partition has no pending offset, so the call waits only for the coordinator to load.
+        consumer.committed([TopicPartition(scenario.name, 1)], PATIENCE_S)
+    del proxy.stalls[scenario.name]
+    proxy.deliver(stall, slice(1))
+    # The delay makes the second copy look like a retry after the client's backoff.
+    time.sleep(0.5)
+    proxy.deliver(stall, slice(1, None))
+    scenario.run("commit")
+    scenario.committed = [5]
+    scenario.check_offset()
+
+
 def abort_stalled_send(scenario: Scenario, proxy: Proxy, api: str, number: int) -> Stall:
     proxy.stalls[scenario.name] = Stall(HELD_APIS[api])
     scenario.run("begin")
@@ -328,6 +374,8 @@ def list_tests(client: str, broker_count: int) -> Tests:
     if broker_count == 3:
         return {f"{client}.failover": test_failover} if client.startswith("java") else {}
     if broker_count == 2:
+        if client == "librdkafka":
+            return {"librdkafka.returning-coordinator": test_returning_coordinator}
         if client != "kafkajs":
             return {"aiokafka.two-brokers": test_outcomes} if client == "aiokafka" else {}
         return {

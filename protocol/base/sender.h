@@ -28,8 +28,8 @@ struct Sender {
   bool may_be_kafkajs = false;  // It sends no name, so its library is `other`.
   MonoTime aborted_at{};        // see Peer
   bool may_be_aiokafka = false;
-  bool is_librdkafka_2 = false;  // or later
-  bool rewinds_offsets = false;  // The request lowers a committed offset.
+  bool is_librdkafka_2 = false;       // or later
+  bool has_harmless_offsets = false;  // see LoadedTransactions
 
   // These clients give the sequence numbers of a failed batch to other records, even if it was
   // stored.
