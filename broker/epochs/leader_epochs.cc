@@ -52,9 +52,9 @@ LeaderEpoch LeaderEpochs::epoch_at(Offset offset) const {
 }
 
 Offset LeaderEpochs::era_start() const {
-  for (const EpochStart& entry : entries_)
-    if (era_of(entry.epoch) == era_of(latest())) return entry.start;
-  return {};
+  for (size_t i = entries_.size(); i-- > 1;)
+    if (entries_[i].epoch.value - entries_[i - 1].epoch.value >= kEpochsPerEra) return entries_[i].start;
+  return entries_.empty() ? Offset() : entries_.front().start;
 }
 
 bool LeaderEpochs::truncate_from_end(Offset end) {

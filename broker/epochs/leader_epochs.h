@@ -45,7 +45,8 @@ class LeaderEpochs {
   LeaderEpoch latest() const { return entries_.empty() ? LeaderEpoch() : entries_.back().epoch; }
   // The epoch of the record at `offset`; -1 if unknown.
   LeaderEpoch epoch_at(Offset offset) const;
-  // The first offset of the latest era (producer_era.h); -1 without entries.
+  // The offset at which the epoch last rose by a whole era (producer_era.h), or else the first one; -1 without entries. Smaller steps, as after a
+  // restore of ZooKeeper, can also reach the next era, but must not reset the producers.
   Offset era_start() const;
 
   // Forgets entries that begin at or above `end`. Also to be called where the log has nothing to cut (KAFKA-10706).

@@ -215,7 +215,7 @@ void Log::note_batch(const BatchView& batch, LeaderEpoch behind) {
                      config_->index_interval_bytes);
   const int32_t era_before = era_of(epochs().latest());
   epochs_.on_batch(batch, behind);
-  if (const int32_t era = era_of(epochs().latest()); era > era_before) producers_.enter_era(era, batch.base_offset());
+  if (const int32_t era = era_of(epochs().latest()); era > era_before) producers_.enter_era(era, epochs().era_start());
   const auto completed = apply_to_producers(batch, producers_);
   if (completed && completed->aborted)
     local_.active().on_aborted({completed->producer_id, completed->first_offset, completed->last_offset, completed->last_stable_offset});

@@ -134,8 +134,8 @@ class ProducerStates {
   std::optional<CompletedTransaction> apply(const TransactionMarker& marker);
   // The log has a producer reset at `offset`. Transactions that are open count as committed there.
   void apply_reset(Offset offset);
-  // The log continues in `era`, which begins at or below `start`. Forgets the producers of earlier
-  // eras that have no open transaction.
+  // The log continues in `era`. `start` is LeaderEpochs::era_start(). Forgets the producers of
+  // earlier eras that have no open transaction, and no batch or marker from `start` on.
   void enter_era(int32_t era, Offset start);
 
   // The offset below which every transaction is decided and the decision is below `high_watermark`; nullopt if there is none undecided.

@@ -66,6 +66,18 @@ TEST_F(ProducerEraTest, M1AFollowerAndItsRecoveryForgetTheSameBatches) {
   }
 }
 
+TEST_F(ProducerEraTest, ARestoreOfZookeeperThatReachesTheNextEraForgetsNothing) {
+  for (const int64_t id : {1, 2}) copy(batch(id, 0, kEpochsPerEra - 1'500'000));
+  copy(batch(2, 1, kNew));
+  for (const bool restarts : {false, true}) {
+    if (restarts) restart_and_lead(kNew + 1);
+    EXPECT_TRUE(is_duplicate(1, 0));
+    EXPECT_TRUE(is_duplicate(2, 0));
+  }
+  on.become(kOne, one_era_later(LeaderEpoch(kNew + 1)).value().value, {kOne});
+  EXPECT_TRUE(log().producers().empty());
+}
+
 TEST_F(ProducerEraTest, M1ATruncationBelowTheEraReopensATransaction) {
   copy(batch(1, 0, kOld, true));
   copy(commit(1, kOld));

@@ -1,5 +1,5 @@
-// An era is a range of leader epochs. A log forgets the producers of earlier eras, so a new era
-// resets its producer state without a record that consumers could see. PURE.
+// An era is a range of leader epochs. A log forgets its producers when its epoch rises by a whole
+// era, which resets the producer state without a record that consumers could see. PURE.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 
 namespace quokka {
 
-// A restore of ZooKeeper skips up to three million epochs, and should rarely begin an era.
+// A restore of ZooKeeper skips up to three million epochs, which must not count as a whole era.
 inline constexpr int32_t kEpochsPerEra = 1 << 24;
 // It leaves room for elections and restores below INT32_MAX / 2, where epochs become implausible.
 inline constexpr int32_t kEraMax = 48;
