@@ -384,6 +384,30 @@ TEST_F(TieredMirrorTest, M5AFailoverAfterTheLossOfTheLocalLogReportsAnIncomplete
               (std::vector<ForcedAbort>{{0, 7, 0, true}}));
 }
 
+TEST_F(TieredMirrorTest, M5AnOpenTransactionIsFoundHoweverOldItsLastBatchIs) {
+  for (const bool has_stable_offsets : {true, false}) {
+    SCOPED_TRACE(has_stable_offsets);
+    TieredMirror site;
+    site.a.produce(9);
+    site.a.produce(1, first_of(7, true));
+    site.a.produce(83);
+    ASSERT_TRUE(site.a.append(commit_of(7)));
+    site.a.settle();
+    Manifest manifest = site.manifest();
+    ASSERT_EQ(manifest.segments[1].stable_offset, Offset(8));
+    ASSERT_EQ(manifest.segments.back().stable_offset, Offset(9));
+    if (has_stable_offsets) {
+      site.disturb("get", remote_layout::name_text(manifest.segments[1].name) + ".log");
+    } else {
+      for (RemoteSegment& each : manifest.segments) each.stable_offset.reset();
+      site.put(remote_layout::manifest_key(site.folder), encode_manifest(manifest));
+    }
+    site.mirror_on(site.b, 2);
+    EXPECT_EQ(lead_alone(site.b.on, 3).seal(testing::kNow, testing::kNow, true)->aborted,
+              (std::vector<ForcedAbort>{{0, 7, 9, true}}));
+  }
+}
+
 TEST(FetchBudget, HoldsTheThrottleAndSharesTheMemory) {
   FetchBudget budget;
   budget.set_lanes(16);

@@ -13,8 +13,8 @@ namespace quokka {
 namespace {
 
 Result<RemoteLogTail> tail_at_end(TierContext& context, const std::string& folder,
-                                  const Manifest& manifest) {
-  Result<RemoteLogTail> tail = read_log_tail(context.store, folder, manifest, manifest.end);
+                                  const Manifest& manifest, TailSearch search) {
+  Result<RemoteLogTail> tail = read_log_tail(context.store, folder, manifest, manifest.end, search);
   if (is_damage(tail.code())) {
     return Error{tail.code(), "the open transactions are unknown, because " + tail.error().message +
                                   ". Run `quokka remote repair --deep` for the topic"};
@@ -26,7 +26,7 @@ Result<RemoteLogTail> tail_at_end(TierContext& context, const std::string& folde
 
 Result<std::vector<ProducerEntry>> open_producers(TierContext& context, const std::string& folder,
                                                   const Manifest& manifest) {
-  const Result<RemoteLogTail> tail = tail_at_end(context, folder, manifest);
+  const Result<RemoteLogTail> tail = tail_at_end(context, folder, manifest, TailSearch::complete);
   if (!tail) return tail.error();
   std::vector<ProducerEntry> producers;
   for (const UnendedTransaction& each : tail->open) {
@@ -44,7 +44,7 @@ Result<std::optional<RemoteSegment>> upload_boundary_segment(TierContext& contex
                                                              const std::string& folder,
                                                              const Manifest& manifest,
                                                              LeaderEpoch epoch) {
-  const Result<RemoteLogTail> tail = tail_at_end(context, folder, manifest);
+  const Result<RemoteLogTail> tail = tail_at_end(context, folder, manifest, TailSearch::recent);
   if (!tail) return tail.error();
   if (!tail->may_have_transactions) return std::optional<RemoteSegment>();
 

@@ -207,6 +207,7 @@ TEST_F(BoundaryTest, AScanRebuildsTheEntryOfEachUpload) {
   for (RemoteSegment entry : listed.segments) {
     const ScannedSegment scanned = *scan_segment(store, folder, entry.name);
     entry.modified_ms = scanned.segment.modified_ms;
+    entry.stable_offset.reset();  // It depends on earlier segments.
     EXPECT_EQ(scanned.segment, entry);
     EXPECT_EQ(scanned.epochs,
               (std::vector<RemoteEpoch>{{entry.name.leader_epoch, entry.name.base}}));

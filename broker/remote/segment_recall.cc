@@ -62,7 +62,7 @@ Result<RecallStep> next_recall_step(ObjectStore& store, const std::string& folde
 Result<ProducerBoundary> boundary_in_gap(ObjectStore& store, const std::string& folder,
                                          const Manifest& manifest, Offset base, Offset end) {
   if (end - base > INT32_MAX) return ProducerBoundary();  // No segment can span it.
-  Result<RemoteLogTail> tail = read_log_tail(store, folder, manifest, base);
+  Result<RemoteLogTail> tail = read_log_tail(store, folder, manifest, base, TailSearch::recent);
   if (!tail) return tail.error();
   if (!tail->may_have_transactions) return ProducerBoundary();
   const auto later = std::ranges::lower_bound(manifest.epochs, end, {}, &RemoteEpoch::start);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/producer/producer_snapshot.h"
 #include "broker/remote/segment_indexer.h"
 #include "coord/remote/layout.h"
 #include "protocol/base/crc32c.h"
@@ -64,6 +65,27 @@ Status collect_aborted(const Partition& partition, UploadSource& source) {
   }
   add(in_active);
   return {};
+}
+
+// Reads the producer snapshot at `end`, which is the end of a segment. A missing or damaged one
+// proves nothing.
+std::optional<Offset> stable_offset_at(const Partition& partition, const SegmentList& segments,
+                                       Offset end) {
+  const Segment& next = *segments[segment_holding(segments, end)];
+  if (next.base_offset() != end) return std::nullopt;
+  Disk* disk = nullptr;
+  {
+    const PartitionLog& log = *partition.log();
+    const StateLock lock(*log.mutex);
+    disk = &log.log->files().disk();
+  }
+  const auto content = disk->read_file(next.path(".snapshot"));
+  if (!content || !content->has_value()) return std::nullopt;
+  const auto producers = decode_producer_snapshot(bytes_of(**content));
+  if (!producers) return std::nullopt;
+  for (const ProducerEntry& each : *producers)
+    if (each.open_transaction_start.value >= 0) end = std::min(end, each.open_transaction_start);
+  return end;
 }
 
 Result<UploadSource> prepare_upload(const Partition& partition, const Segment& segment,
@@ -161,6 +183,7 @@ Result<RemoteSegment> upload_segment(TierContext& context, Partition& partition,
   if (!source) return source.error();
   source->entry.name.leader_epoch = facts.leader_epoch;
   source->entry.name.nonce = nonce;
+  source->entry.stable_offset = stable_offset_at(partition, *current, source->entry.end);
   if (const Status status = put_objects(context.store, partition, *source); !status) {
     if (status.code() == ErrorCode::INVALID_CONFIG) context.identity.repeat_probe();
     return status.error();

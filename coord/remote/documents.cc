@@ -84,6 +84,7 @@ void write_segments(JsonWriter& out, const RemoteSegments& segments) {
     out.field("log_crc", sums.log).field("index_crc", sums.index);
     out.field("timeindex_crc", sums.time_index).field("txnindex_crc", sums.txn_index);
     if (segment.last_batch_crc) out.field("last_batch_crc", *segment.last_batch_crc);
+    if (segment.stable_offset) out.field("stable_offset", segment.stable_offset->value);
     out.close();
   }
   out.close_array();
@@ -104,6 +105,8 @@ RemoteSegments read_segments(JsonReader& in, const JsonValue& root) {
         static_cast<int32_t>(in.integer(entry, "aborted_transactions", 0, INT32_MAX)),
         {crc("log_crc"), crc("index_crc"), crc("timeindex_crc"), crc("txnindex_crc")}};
     if (in.find(entry, "last_batch_crc") != nullptr) segment.last_batch_crc = crc("last_batch_crc");
+    if (in.find(entry, "stable_offset") != nullptr)
+      segment.stable_offset = Offset(in.integer(entry, "stable_offset", 0, segment.name.end.value));
     if (segment.end <= segment.name.base || segment.end > segment.name.end)
       in.fail("end_offset", "lies outside its segment");
     if (!segments.empty() && segment.name.base != segments.back().end)

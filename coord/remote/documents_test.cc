@@ -48,6 +48,7 @@ TEST(RemoteDocuments, Version1IsReadAndWrittenUnchanged) {
 TEST(RemoteDocuments, TheOptionalFieldsSurviveARoundTrip) {
   Manifest manifest = *parse_manifest("m", kStoredManifest);
   manifest.segments[0].last_batch_crc = 0;
+  manifest.segments[0].stable_offset = manifest.segments[0].name.base;
   manifest.superseded[0].kept_from = Offset(7);
   manifest.superseded[0].since_ms = 8;
   manifest.unlisted = {{manifest.pages[0].name, 9}};

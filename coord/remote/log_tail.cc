@@ -17,8 +17,11 @@ constexpr size_t kTailSegmentsMax = 16;
 // Walks through the segments from the newest to the oldest.
 class TailReader {
  public:
-  TailReader(ObjectStore& store, const std::string& folder, Offset end)
-      : store_(store), folder_(folder), end_(end) {}
+  TailReader(ObjectStore& store, const std::string& folder, Offset end, TailSearch search)
+      : store_(store), folder_(folder), end_(end), search_(search) {}
+
+  // True if run() has left out batches of transactions that may be open.
+  bool was_limited() const { return was_limited_; }
 
   Result<RemoteLogTail> run(const Manifest& manifest) {
     Status status = visit_all(manifest.segments, manifest.start);
@@ -44,13 +47,16 @@ class TailReader {
         is_finished_ = has_unread_batches_ = true;
         break;
       }
+      if (each->stable_offset && each->end == each->name.end)
+        decided_below_ = std::max(decided_below_, *each->stable_offset);
       if (tail_.timestamp < 0) tail_.timestamp = each->max_timestamp;
-      if (bytes_ < kTailBytesMax && newest_.size() < kTailSegmentsMax) {
+      if (search_ == TailSearch::complete ||
+          (bytes_ < kTailBytesMax && newest_.size() < kTailSegmentsMax)) {
         newest_.push_back(*each);
         // The last bytes of a truncated segment are not part of the log.
         if (each->end == each->name.end) bytes_ += each->bytes;
       } else {
-        has_unread_batches_ = true;
+        has_unread_batches_ = was_limited_ = true;
       }
       if (Status status = add_aborted(*each); !status) return status;
     }
@@ -82,6 +88,7 @@ class TailReader {
   Result<int64_t> position_after(const RemoteSegment& segment, int64_t skipped) {
     if (skipped <= 0) return int64_t{0};
     has_unread_batches_ = true;
+    was_limited_ |= decided_below_ < end_;
     const auto content = read_remote_index(store_, folder_, segment, remote_layout::kIndex);
     if (!content) return content.error();
     const auto index = OffsetIndex::decode(bytes_of(*content), segment.bytes);
@@ -96,8 +103,8 @@ class TailReader {
       const auto add = [&](const BatchView& batch, int64_t) {
         if (batch.last_offset() < each->end) trace.add(batch);
       };
-      const Result<int64_t> from =
-          position_after(*each, each == newest_.rbegin() ? bytes_ - kTailBytesMax : 0);
+      const bool is_limited = search_ == TailSearch::recent && each == newest_.rbegin();
+      const Result<int64_t> from = position_after(*each, is_limited ? bytes_ - kTailBytesMax : 0);
       const Status status =
           from ? SegmentStream(store_, folder_, each->name, *from, each->bytes).read_batches(add)
                : from.error();
@@ -124,9 +131,11 @@ class TailReader {
   ObjectStore& store_;
   const std::string& folder_;
   const Offset end_;
+  const TailSearch search_;
   RemoteLogTail tail_;
   bool is_finished_ = false;
   bool has_unread_batches_ = false;
+  bool was_limited_ = false;
   RemoteSegments newest_;  // the segments whose batches are read
   int64_t bytes_ = 0;      // of those
   std::map<ProducerId, UnendedTransaction> open_;
@@ -137,8 +146,14 @@ class TailReader {
 }  // namespace
 
 Result<RemoteLogTail> read_log_tail(ObjectStore& store, const std::string& folder,
-                                    const Manifest& manifest, Offset end) {
-  return TailReader(store, folder, end).run(manifest);
+                                    const Manifest& manifest, Offset end, TailSearch search) {
+  // The short search comes first, so that a log without transactions is never read further.
+  TailReader recent(store, folder, end, TailSearch::recent);
+  Result<RemoteLogTail> tail = recent.run(manifest);
+  if (!tail || search == TailSearch::recent || !tail->may_have_transactions ||
+      !recent.was_limited())
+    return tail;
+  return TailReader(store, folder, end, TailSearch::complete).run(manifest);
 }
 
 }  // namespace quokka

@@ -50,6 +50,9 @@ struct RemoteSegment {
   // is_as_produced() holds for a batch that ends at name.end, and in the entries of earlier
   // releases.
   std::optional<uint32_t> last_batch_crc{};
+  // The first offset of the oldest transaction that is open at name.end, or name.end if there is
+  // none. It is absent in entries that a repair has rebuilt, and in those of earlier releases.
+  std::optional<Offset> stable_offset{};
 
   // A gap stands for offsets whose records are missing. It needs no objects, and consumers skip it.
   bool is_gap() const { return bytes == 0 && modified_ms == 0; }
