@@ -37,14 +37,15 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(const HostPo
   return connection;
 }
 
-LoginSource login_source(const BlockingClientSettings& settings) {
+LoginSource login_source(const BlockingClientSettings& settings, const WaitingLoop* loop) {
   if (settings.login) return [login = std::make_shared<const SaslLogin>(*settings.login)] { return login; };
   if (!settings.tokens) return {};
   // The renewal has its own thread, so that a slow provider does not stop a tool whose token is still valid.
-  return [tokens = settings.tokens, renewal = std::shared_future<Status>()]() mutable {
+  return [tokens = settings.tokens, loop, renewal = std::shared_future<Status>()]() mutable {
     const WallTime now = WaitingLoop().wall_now();
     if (!renewal.valid() || renewal.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
-      renewal = std::async(std::launch::async, [tokens, now] { return tokens->renew(now); });
+      const std::optional<Duration> time_max = loop != nullptr ? loop->time_left() : std::nullopt;
+      renewal = std::async(std::launch::async, [tokens, now, time_max] { return tokens->renew(now, time_max); });
       renewal.wait_for(std::chrono::milliseconds(200));
     }
     if (!tokens->login()->problem_at(now).empty()) renewal.wait();

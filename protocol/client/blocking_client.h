@@ -43,13 +43,14 @@ struct BlockingClientSettings {
 
 // One thread. Nothing is sent before the first call.
 // How connections of such a client log in; empty without SASL. It may wait for a new token.
-LoginSource login_source(const BlockingClientSettings& settings);
+// The deadline of `loop`, which must outlive the result, also ends a request for an OAuth token.
+LoginSource login_source(const BlockingClientSettings& settings, const WaitingLoop* loop = nullptr);
 
 class BlockingClient {
  public:
   // `warn` gets one line for whatever is tried again.
   BlockingClient(BlockingClientSettings settings, std::function<void(const std::string&)> warn) : settings_(std::move(settings)), warn_(std::move(warn)) {
-    if (LoginSource login = login_source(settings_)) sasl_streams_.emplace(plain_streams_, loop_, std::move(login), settings_.client_id);
+    if (LoginSource login = login_source(settings_, &loop_)) sasl_streams_.emplace(plain_streams_, loop_, std::move(login), settings_.client_id);
   }
 
   const BlockingClientSettings& settings() const { return settings_; }

@@ -147,19 +147,23 @@ Result<std::shared_ptr<TokenLogin>> TokenLogin::open(const Settings& settings) {
   return login;
 }
 
-Result<HttpResponse> TokenLogin::request_with_retries() const {
+Result<HttpResponse> TokenLogin::request_with_retries(std::optional<Duration> time_max) const {
   WaitingLoop loop;
+  if (time_max) loop.set_deadline(loop.now() + *time_max);
   Backoff backoff{
       .first = retry_backoff_, .cap = {Duration::us_max}, .deadline = loop.now() + retry_time_max_};
+  HttpRequest request = request_;
   while (true) {
-    Result<HttpResponse> response = send_http(request_);
+    // libcurl takes 0 as no timeout.
+    request.timeout = std::max(loop.limited(request_.timeout), Duration::millis(1));
+    Result<HttpResponse> response = send_http(request);
     const std::optional<MonoTime> next = backoff.next_attempt(loop.now());
-    if (!is_worth_retrying(response) || !next) return response;
+    if (!is_worth_retrying(response) || !next || loop.is_past_deadline()) return response;
     loop.run_until([] { return false; }, *next - loop.now());
   }
 }
 
-Result<TokenLogin::Token> TokenLogin::get_token() const {
+Result<TokenLogin::Token> TokenLogin::get_token(std::optional<Duration> time_max) const {
   Token token;
   if (!file_.empty()) {
     std::ifstream file(file_, std::ios::binary);
@@ -169,7 +173,7 @@ Result<TokenLogin::Token> TokenLogin::get_token() const {
     if (!text) return invalid_config(file_ + ": " + text.error().message);
     token.text = trimmed(*text);
   } else {
-    const Result<std::string> page = successful_body(request_with_retries());
+    const Result<std::string> page = successful_body(request_with_retries(time_max));
     if (!page) return page.error();
     const std::optional<boost::json::object> object = parse_json_object(*page);
     const boost::json::value* text = object ? object->if_contains("access_token") : nullptr;
@@ -188,7 +192,7 @@ void TokenLogin::drop_expired_token(WallTime now) {
     login_.set(login_with("", "cannot get a token from " + last_failure_));
 }
 
-Status TokenLogin::renew(WallTime now) {
+Status TokenLogin::renew(WallTime now, std::optional<Duration> time_max) {
   {
     MutexLock lock(mutex_);
     drop_expired_token(now);
@@ -197,7 +201,7 @@ Status TokenLogin::renew(WallTime now) {
   const auto began = std::chrono::steady_clock::now();
   if (request_.tls)
     if (auto reloaded = TlsContext::reloaded(request_.tls)) request_.tls = *std::move(reloaded);
-  Result<Token> token = get_token();
+  Result<Token> token = get_token(time_max);
   if (token && token->expires <= now) token = invalid_config("the token has expired");
   MutexLock lock(mutex_);
   is_renewing_ = false;

@@ -45,8 +45,8 @@ class TokenLogin {
 
   // Fetches a new token once 80% of the current token's lifetime has passed. If that fails, the
   // current token is used until it expires, and calls during the backoff do not retry.
-  // Thread-safe. Blocks on files and on the network.
-  Status renew(WallTime now) EXCLUDES(mutex_);
+  // Thread-safe. Blocks on files, and on the network for at most `time_max`.
+  Status renew(WallTime now, std::optional<Duration> time_max = std::nullopt) EXCLUDES(mutex_);
 
  private:
   struct Token {
@@ -55,8 +55,8 @@ class TokenLogin {
   };
 
   TokenLogin();
-  Result<Token> get_token() const;
-  Result<HttpResponse> request_with_retries() const;
+  Result<Token> get_token(std::optional<Duration> time_max) const;
+  Result<HttpResponse> request_with_retries(std::optional<Duration> time_max) const;
   void drop_expired_token(WallTime now) REQUIRES(mutex_);
 
   std::string file_;     // "" if tokens come from an identity provider.

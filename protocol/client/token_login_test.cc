@@ -7,6 +7,7 @@
 #include <fstream>
 #include <map>
 
+#include "protocol/client/blocking_client.h"
 #include "protocol/client/testing/web_server_for_test.h"
 #include "protocol/security/crypto.h"
 
@@ -96,6 +97,20 @@ TEST_F(Tokens, ATemporaryFailureIsRetriedAndARejectionIsNot) {
   EXPECT_FALSE(open().value()->renew(at(1000)));
   settings["sasl.login.read.timeout.ms"] = "soon";
   EXPECT_EQ(open().code(), ErrorCode::INVALID_CONFIG);
+}
+
+TEST_F(Tokens, TheCallersDeadlineEndsTheWaitForASilentProvider) {
+  const WebServer silent({}, nullptr);
+  settings = {{"sasl.oauthbearer.token.endpoint.url", silent.url},
+              {"sasl.login.read.timeout.ms", "12000"},
+              {"sasl.jaas.config", "a.OAuthBearerLoginModule required clientId=a clientSecret=b;"}};
+  BlockingClientSettings client;
+  client.tokens = open().value();
+  WaitingLoop loop;
+  const MonoTime began = loop.now();
+  loop.set_deadline(began + Duration::millis(300));
+  EXPECT_NE(login_source(client, &loop)()->problem.find("cannot get a token"), std::string::npos);
+  EXPECT_LT(loop.now() - began, Duration::seconds(9));
 }
 
 TEST_F(Tokens, ATokenIsReplacedBeforeItExpires) {

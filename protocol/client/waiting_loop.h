@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <thread>
 
 #include "protocol/base/loop.h"
@@ -41,6 +42,11 @@ class WaitingLoop final : public Loop {
   // timeouts of their operations.
   void set_deadline(MonoTime deadline) { deadline_ = deadline; }
   bool is_past_deadline() const { return now() >= deadline_; }
+  // Returns nullopt without a deadline.
+  std::optional<Duration> time_left() const {
+    if (deadline_ == MonoTime{INT64_MAX}) return std::nullopt;
+    return std::max(deadline_ - now(), Duration{});
+  }
   Duration limited(Duration timeout) const {
     return std::min(timeout, std::max(deadline_ - now(), Duration{}));
   }
