@@ -101,7 +101,7 @@ std::vector<SealOrder> LinkControl::seal_orders(const Link& link) const {
   return orders;
 }
 
-Async<bool> LinkControl::poll(std::vector<Uuid> realigned, Realignment realignment) {
+Async<NoResult> LinkControl::poll(std::vector<Uuid> realigned, Realignment realignment) {
   const LinkPtr polled = link();
   const MonoTime began = loop().now();
   const LinkOrders orders{.link = polled->name,
@@ -112,7 +112,7 @@ Async<bool> LinkControl::poll(std::vector<Uuid> realigned, Realignment realignme
                           .cuts = facts_.progress.cuts(),
                           .realignment = realignment};
   const ResultsByBroker responses = co_await send_to_all(context_, brokers_, orders);
-  if (began < facts_.polled_at) co_return true;  // A later poll has overtaken this one.
+  if (began < facts_.polled_at) co_return {};  // A later poll has overtaken this one.
   LinkProgress progress;
   for (const auto& [broker, results] : responses)
     results ? progress.add(broker, *results) : progress.add_silent(broker, results.error().message);
@@ -134,7 +134,7 @@ Async<bool> LinkControl::poll(std::vector<Uuid> realigned, Realignment realignme
     log_warn_every(Duration::seconds(10), "Cannot store the state of link {}: {}", before->name,
                    status.error().message);
   log_advances(*before, *link());
-  co_return true;
+  co_return {};
 }
 
 }  // namespace quokka::links

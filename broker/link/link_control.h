@@ -35,8 +35,9 @@ class LinkControl {
 
   // Asks all brokers for their progress, orders the seals of promoting mirrors, and stores the
   // changes that follow. The mirrors in `realigned` may set records aside.
-  Async<bool> poll(std::vector<Uuid> realigned, Realignment realignment = Realignment::reversal);
-  Async<bool> poll() { return poll({}); }
+  Async<NoResult> poll(std::vector<Uuid> realigned,
+                       Realignment realignment = Realignment::reversal);
+  Async<NoResult> poll() { return poll({}); }
   Async<Status> change(const Change& change);
   // The same for periodic work. It leaves ZooKeeper alone if link() would not change.
   Async<Status> update(const Update& update);

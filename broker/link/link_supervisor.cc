@@ -39,7 +39,7 @@ LinkSupervisor::LinkSupervisor(NodeContext& context, LinkStore& store, LinkPtr l
                            [this](const auto& topics) { return warnings_for(topics); }}),
       scope_(context.loop()) {
   // The brokers may know of promotions that a restored ZooKeeper lacks, so they are asked first.
-  spawn(scope_, control_.poll(), [this](bool) { tick(); });
+  spawn(scope_, control_.poll(), [this](NoResult) { tick(); });
 }
 
 void LinkSupervisor::tick() {
@@ -53,7 +53,7 @@ void LinkSupervisor::tick() {
   const Duration poll_interval = is_promoting ? kPromotionPollInterval : kPollInterval;
   if (now - control_.facts().polled_at >= std::min(interval, poll_interval) &&
       !std::exchange(is_polling_, true))
-    spawn(scope_, control_.poll(), [this](bool) { is_polling_ = false; });
+    spawn(scope_, control_.poll(), [this](NoResult) { is_polling_ = false; });
   if (std::ranges::any_of(syncs(), [](const SyncReport& each) { return !each.error.empty(); }))
     interval = std::min(interval, kSyncRetryMax);
   if (link->options == synced_options_ && link->state == synced_state_ &&
@@ -178,7 +178,7 @@ Async<Result<LinksReport>> LinkSupervisor::await_protection(const LinkCommand& c
 
 void LinkSupervisor::refresh(Task done) {
   if (control_.loop().now() - control_.facts().polled_at < kFreshFor) return done();
-  spawn(scope_, control_.poll(), [done = std::move(done)](bool) mutable { done(); });
+  spawn(scope_, control_.poll(), [done = std::move(done)](NoResult) mutable { done(); });
 }
 
 std::vector<SyncReport> LinkSupervisor::syncs() const {

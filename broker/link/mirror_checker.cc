@@ -110,7 +110,7 @@ Async<ListedOffsets> MirrorChecker::ask_retained(const Items& items, const Liste
   co_return retained;
 }
 
-Async<bool> MirrorChecker::ask_bounds(Items items) {
+Async<NoResult> MirrorChecker::ask_bounds(Items items) {
   LeaderEpochsByPartition asked;
   for (const Item& item : items) asked[item.partition->source] = item.route.leader.epoch;
   const HostPort broker = items.front().route.address;
@@ -151,10 +151,10 @@ Async<bool> MirrorChecker::ask_bounds(Items items) {
       partition.cursor.on_bounds(log, *start, *end);
     });
   }
-  co_return true;
+  co_return {};
 }
 
-Async<bool> MirrorChecker::compare_all(std::string broker) {
+Async<NoResult> MirrorChecker::compare_all(std::string broker) {
   Items& waiting = uncompared_.at(broker);
   while (!waiting.empty()) {
     // An adoption reads whole topics, so it obeys the link's throttle.
@@ -170,10 +170,10 @@ Async<bool> MirrorChecker::compare_all(std::string broker) {
     co_await compare(items);
   }
   uncompared_.erase(broker);
-  co_return true;
+  co_return {};
 }
 
-Async<bool> MirrorChecker::compare(Items items) {
+Async<NoResult> MirrorChecker::compare(Items items) {
   std::vector<FetchRequest::FetchTopic::FetchPartition> entries(items.size());
   std::vector<FetchRequest::FetchTopic> topics;
   for (const Item& item : items) {
@@ -202,7 +202,7 @@ Async<bool> MirrorChecker::compare(Items items) {
     for (const Item& item : items) finish(item, response.error());
     for (const Item& item : std::exchange(uncompared_.at(broker.str()), {}))
       finish(item, response.error());
-    co_return true;
+    co_return {};
   }
   std::map<TopicPartition, const FetchResponse::FetchableTopicResponse::PartitionData*> fetched;
   for (const auto& topic : response->message.responses)
@@ -222,11 +222,11 @@ Async<bool> MirrorChecker::compare(Items items) {
     const Bytes records = found->records.bytes.value_or(Bytes());
     co_await compare_fetched(item, &item == &items.front(), records);
   }
-  co_return true;
+  co_return {};
 }
 
 // Only the first partition of a request gets a batch of any size, or from remote storage.
-Async<bool> MirrorChecker::compare_fetched(const Item& item, bool is_first, Bytes fetched) {
+Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, Bytes fetched) {
   MirroredPartition& partition = *item.partition;
   // A read from remote storage may have been too slow, or compaction has removed the last batches.
   const bool may_be_empty =
@@ -236,7 +236,7 @@ Async<bool> MirrorChecker::compare_fetched(const Item& item, bool is_first, Byte
     finish(item, is_first ? source_error(ErrorCode::OFFSET_NOT_AVAILABLE,
                                          "partition " + partition.source.str())
                           : Status());
-    co_return true;
+    co_return {};
   }
   partition.probe_misses = 0;
   if (is_long(item.range)) budget_.on_fetched(std::ssize(fetched), scope_.loop().now());
@@ -254,7 +254,7 @@ Async<bool> MirrorChecker::compare_fetched(const Item& item, bool is_first, Byte
     partition.cursor.on_compared(*comparison);
     if (!comparison->is_different && comparison->next < item.range.limit) partition.on_progress();
   });
-  co_return true;
+  co_return {};
 }
 
 void MirrorChecker::fill(const Item& item) {

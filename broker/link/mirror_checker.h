@@ -39,13 +39,13 @@ class MirrorChecker {
   using Items = std::vector<Item>;
 
   void begin_steps();
-  Async<bool> ask_bounds(Items items);
+  Async<NoResult> ask_bounds(Items items);
   // Returns the first offsets of the source that the mirrors' retention would keep, where a mirror
   // starts later than the source.
   Async<ListedOffsets> ask_retained(const Items& items, const ListedOffsets& starts);
-  Async<bool> compare_all(std::string broker);
-  Async<bool> compare(Items items);
-  Async<bool> compare_fetched(const Item& item, bool is_first, Bytes fetched);
+  Async<NoResult> compare_all(std::string broker);
+  Async<NoResult> compare(Items items);
+  Async<NoResult> compare_fetched(const Item& item, bool is_first, Bytes fetched);
   void fill(const Item& item);
   // Applies the outcome of a step, unless the partition has been restarted since it began.
   void finish(const Item& item, const Status& status, const std::function<void()>& apply = {});

@@ -120,7 +120,7 @@ Async<Status> TopicSync::run() {
   const Result<SourceCluster> source = co_await control_.source().describe(everything);
   if (!source) co_return source.error();
   Status created;
-  // This removes the new mirror of a topic that the source has replaced, so that it is added anew.
+  // This removes the new mirror of a topic that the source has replaced, so that it is added again.
   const auto is_stale = [&](const auto& each) {
     return each.second.state == MirrorState::creating &&
            find_source_topic(*source, each.second).code() == kSourceTopicGone;

@@ -89,14 +89,14 @@ void ProtocolVersionSubsystem::tick() {
   if (newcomers.empty()) return;
   is_checking_ = true;
   spawn(context_.until_stop(), check_newcomers(std::move(newcomers)),
-        [this](bool) { is_checking_ = false; });
+        [this](NoResult) { is_checking_ = false; });
 }
 
 // Logs an error for each Kafka broker that has joined and is too old for our protocol version.
 // Quokka chooses its protocol version at startup, so it cannot lower it for a broker that joins.
-Async<bool> ProtocolVersionSubsystem::check_newcomers(std::vector<BrokerId> ids) {
+Async<NoResult> ProtocolVersionSubsystem::check_newcomers(std::vector<BrokerId> ids) {
   const auto brokers = co_await read_kafka_brokers(context_.zookeeper(), std::move(ids));
-  if (!brokers) co_return false;
+  if (!brokers) co_return {};
   const auto peers = co_await async_call<std::vector<KafkaPeer>>(
       context_.loop(), &VersionProbe::ask, *probe_, *brokers);
   for (const KafkaPeer& peer : peers)
@@ -104,7 +104,7 @@ Async<bool> ProtocolVersionSubsystem::check_newcomers(std::vector<BrokerId> ids)
             check_kafka_peer(peer, context_.config().inter_broker_protocol_version);
         !status)
       log_error("Replication with a broker of this cluster will fail: {}", status.error().message);
-  co_return true;
+  co_return {};
 }
 
 }  // namespace quokka

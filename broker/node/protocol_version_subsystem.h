@@ -26,7 +26,7 @@ class ProtocolVersionSubsystem final : public Subsystem {
 
  private:
   Async<Status> adopt(const VersionChoice& choice, bool is_stored);
-  Async<bool> check_newcomers(std::vector<BrokerId> ids);
+  Async<NoResult> check_newcomers(std::vector<BrokerId> ids);
 
   NodeContext& context_;
   ConfigSubsystem& configs_;

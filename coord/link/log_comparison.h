@@ -1,6 +1,6 @@
 // Compares a part of a mirror's log with the source's. PURE.
 //
-// It compares records, because compaction rewrites batches, and some sources encode them anew.
+// It compares records, because compaction rewrites batches, and some sources re-encode them.
 #pragma once
 
 #include <optional>

@@ -32,7 +32,7 @@ struct SourceBatches {
 // same offsets. Batches that it leaves out are fetched again. Fails with CORRUPT_MESSAGE.
 Result<SourceBatches> prepare_batches(MutableBytes fetched, Offset from, LeaderEpoch leader_epoch);
 
-// A source that encodes its batches anew for each fetch may return one that the log has in part.
+// A source that re-encodes its batches for each fetch may return one that the log has in part.
 Result<std::vector<uint8_t>> without_records_below(Bytes batches, Offset from);
 
 // `batch` has magic 2. Fails with CORRUPT_MESSAGE.

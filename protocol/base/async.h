@@ -20,12 +20,15 @@
 #include <memory>
 #include <optional>
 #include <utility>
-
 #include <vector>
+
 #include "protocol/base/result.h"
 #include "protocol/base/scope.h"
 
 namespace quokka {
+
+// The T of a coroutine that returns nothing.
+struct NoResult {};
 
 // Owns a coroutine, which starts at once. Several can therefore run while the caller awaits them
 // in turn. The destructor cancels the coroutine, so a coroutine must not destroy its own owner.
@@ -118,17 +121,17 @@ class Awaited {
 };
 
 template <class T>
-Async<bool> pass_result(Async<T> work, Function<void(T)> done) {
+Async<NoResult> pass_result(Async<T> work, Function<void(T)> done) {
   T result = co_await work;
   done(std::move(result));
-  co_return true;
+  co_return {};
 }
 
 // The scope owns the coroutine, and cancels it when it ends. Otherwise `done` gets the result in a
 // task of its own, and may destroy the scope.
 template <class T>
 void spawn(Scope& scope, Async<T> work, std::type_identity_t<Function<void(T)>> done = nullptr) {
-  const auto owned = std::make_shared<std::optional<Async<bool>>>();
+  const auto owned = std::make_shared<std::optional<Async<NoResult>>>();
   auto finish = [&scope, key = owned.get(), done = std::move(done)](T result) mutable {
     scope.post([&scope, key, done = std::move(done), result = std::move(result)]() mutable {
       scope.release(key);
@@ -159,10 +162,11 @@ inline Async<Status> first_error(const std::vector<Async<Status>>& running) {
   co_return first;
 }
 
-inline Async<bool> pause_for(Loop& loop, Duration delay) {
+inline Async<NoResult> pause_for(Loop& loop, Duration delay) {
   Awaited<> timer(loop);
   timer.end_within(delay, true);
-  co_return co_await timer;
+  co_await timer;
+  co_return {};
 }
 
 }  // namespace quokka
