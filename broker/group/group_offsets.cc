@@ -72,6 +72,27 @@ ErrorCode GroupOffsets::check_commit(const Group& group, const OffsetCommit& com
   return !commit.transaction && group.is(GroupState::COMPLETING_REBALANCE) ? ErrorCode::REBALANCE_IN_PROGRESS : ErrorCode::NONE;
 }
 
+// Sets GroupWrite::rewinds and may_undo.
+void GroupOffsets::compare_with_known(const Group& group, GroupWrite& write) {
+  bool advances = false, differs = false;
+  for (const StoredGroupRecord& record : write.records) {
+    bool is_above_all = true;
+    const OffsetRecord* replaced = nullptr;
+    const auto compare = [&](const Group::Offsets& known, bool is_replaced) {
+      const auto found = known.find(*record.partition);
+      if (found == known.end()) return;
+      is_above_all = is_above_all && record.offset->offset > found->second.record.offset;
+      write.rewinds = write.rewinds || record.offset->offset < found->second.record.offset;
+      if (is_replaced) replaced = &found->second.record;
+    };
+    compare(group.offsets, true);
+    for (const auto& [producer, pending] : group.open_offsets) compare(pending, write.transaction && producer == write.transaction->producer);
+    advances = advances || is_above_all;
+    differs = differs || replaced == nullptr || replaced->offset != record.offset->offset || replaced->metadata != record.offset->metadata;
+  }
+  write.may_undo = differs && !advances;
+}
+
 GroupOffsets::Committed GroupOffsets::on_commit(const OffsetCommit& commit, GroupTime now) {
   Committed committed;
   committed.partitions.assign(commit.partitions.size(), ErrorCode::NONE);
@@ -103,6 +124,7 @@ GroupOffsets::Committed GroupOffsets::on_commit(const OffsetCommit& commit, Grou
       write.records.push_back({commit.group, each.partition, each.record, std::nullopt});
     }
   }
+  compare_with_known(*group, write);
   if (!write.records.empty()) committed.effects.writes.push_back(std::move(write));
   return committed;
 }

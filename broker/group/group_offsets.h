@@ -71,6 +71,7 @@ class GroupOffsets {
 
  private:
   ErrorCode check_commit(const Group& group, const OffsetCommit& commit) const;
+  static void compare_with_known(const Group& group, GroupWrite& write);
   // Writes tombstones for these offsets. If none remain, the group has no members and `may_end_group` is set, then also for the group, which is dead
   // from then on.
   void remove(Group& group, const std::vector<TopicPartition>& partitions, bool may_end_group, GroupTime now, GroupEffects& effects);

@@ -112,8 +112,6 @@ void GroupShard::describe_consumer_group(const std::string& group, Function<void
 void GroupShard::commit(const OffsetCommit& commit, Function<void(std::vector<ErrorCode>)> done) {
   if (shares_.has(commit.group)) return done(std::vector<ErrorCode>(commit.partitions.size(), ErrorCode::GROUP_ID_NOT_FOUND));
   GroupCore::Committed committed = core_.on_offset_commit(commit, now());
-  for (GroupWrite& write : committed.effects.writes)
-    if (write.transaction) write.transaction->sender.has_harmless_offsets = loaded_transactions_.is_harmless(commit, loop_.wall_now());
   if (committed.effects.writes.empty()) {
     perform(std::move(committed.effects));
     return done(std::move(committed.partitions));
@@ -285,13 +283,18 @@ void GroupShard::perform(GroupEffects effects, Journal::Done written) {
 void GroupShard::append(const GroupWrite& write, Journal::Done done) {
   std::vector<JournalEntry> entries;
   entries.reserve(write.records.size());
-  for (const StoredGroupRecord& record : write.records) entries.push_back(encode_group_record(record, has_static_members_));
+  const WallTime time = loop_.wall_now();
+  for (const StoredGroupRecord& record : write.records) {
+    entries.push_back(encode_group_record(record, has_static_members_));
+    if (record.partition) rewinds_.annotate(entries.back(), record.group, write.rewinds || !record.offset, time);
+  }
   Journal::Terms terms;
   if (write.is_offset_commit) terms.base_sequence = 0;
   if (write.transaction) {
     terms.transaction = write.transaction->producer;
     terms.producer_epoch = write.transaction->epoch;
     terms.guard = {write.transaction->guard, write.transaction->sender};
+    terms.guard.sender.has_harmless_offsets = !write.may_undo && !rewinds_.contains(write.records.front().group, time);
   }
   journal_.append(entries, terms, std::move(done));
 }
@@ -350,16 +353,14 @@ void GroupShard::apply(const JournalRecord& record) {
   if (!decoded) {
     log_error("Ignoring a record of {}: the record at offset {} cannot be loaded: {}", partition_, record.batch_offset, decoded.error().message);
   } else if (*decoded && !session_ledger_.apply(**decoded, record.headers)) {
-    const GroupTime time = now();
-    loaded_transactions_.apply(**decoded, record.transaction, time.wall);
-    core_.apply(**decoded, record.batch_offset, record.transaction, time);
+    rewinds_.apply((*decoded)->group, record.headers, loop_.now());
+    core_.apply(**decoded, record.batch_offset, record.transaction, now());
   }
 }
 
 void GroupShard::apply_marker(ProducerId producer, bool committed) { core_.apply_marker(producer, committed); }
 
 void GroupShard::on_loaded() {
-  loaded_transactions_.on_loaded();
   perform(core_.on_loaded(now()));
   deleted_topics_.on_loaded();
   shares_.on_loaded();
@@ -374,7 +375,7 @@ void GroupShard::on_loaded() {
 void GroupShard::on_unloaded() {
   session_check_.restart();
   session_ledger_ = {};
-  loaded_transactions_ = {};
+  rewinds_ = {};
   deleted_topics_.on_unloaded();
   shares_.on_unloaded();
   perform(core_.on_unloaded());

@@ -9,7 +9,7 @@
 
 #include "broker/group/deleted_topic_offsets.h"
 #include "broker/group/group_core.h"
-#include "broker/group/loaded_transactions.h"
+#include "broker/group/recent_rewinds.h"
 #include "broker/group/session_ledger.h"
 #include "broker/queues/groups/share_shard.h"
 #include "broker/group/view_topics.h"
@@ -70,7 +70,6 @@ class GroupShard final : public JournalState {
   // --- JournalState
   void apply(const JournalRecord& record) override;
   void apply_marker(ProducerId producer, bool committed) override;
-  void on_gap() override { loaded_transactions_.on_gap(); }
   void on_loaded() override;
   void on_unloaded() override;
 
@@ -102,7 +101,7 @@ class GroupShard final : public JournalState {
   Scope timer_{loop_};
   std::optional<MonoTime> timer_at_;
   SessionLedger session_ledger_;
-  LoadedTransactions loaded_transactions_;
+  RecentRewinds rewinds_;
   Scope session_check_{loop_};
 };
 

@@ -85,7 +85,6 @@ void Journal::begin_load() {
   load_.restart();
   load_began_ = ports_.loop.now();
   records_loaded_ = 0;
-  loaded_end_ = Offset(0);
   log_ = ports_.logs.find(settings_.partition);
   if (!log_) return unload();  // it went meanwhile
   read_on(std::nullopt);
@@ -104,9 +103,6 @@ void Journal::on_chunk(Result<JournalLog::Chunk> chunk) {
   BatchCursor cursor(chunk->batches);
   while (const std::optional<BatchView> batch = cursor.next()) {
     if (batch->next_offset() <= position) continue;
-    const bool is_whole = batch->is_v2() && batch->records_count() == batch->next_offset() - batch->base_offset();
-    if (!is_whole || batch->base_offset() != loaded_end_) state_.on_gap();
-    loaded_end_ = batch->next_offset();
     apply_batch(batch->bytes(), position);
     position = batch->next_offset();
   }

@@ -58,8 +58,6 @@ class JournalState {
   virtual void apply(const JournalRecord& record) = 0;
   // The transaction of `producer` is decided.
   virtual void apply_marker(ProducerId producer, bool committed) = 0;
-  // During a load: compaction or a deletion has removed records before the next one.
-  virtual void on_gap() {}
   // Everything in the log was applied: requests may come.
   virtual void on_loaded() = 0;
   // The state is over: forget it and answer what waits. Also ends a load that was under way.
@@ -167,7 +165,6 @@ class Journal {
   MonoTime load_began_;
   MonoTime load_ended_;
   uint64_t records_loaded_ = 0;
-  Offset loaded_end_{0};  // of the last batch that the load has read
 
   uint64_t next_number_ = 1;
   std::map<uint64_t, Waiting> waiting_;  // in the order in which they time out

@@ -40,7 +40,7 @@ struct HeldPool final : Pool {
 // The latest value of each key, and how often it was told that it begins or ends.
 struct Latest final : JournalState {
   std::map<std::string, std::string> values;
-  int loads = 0, unloads = 0, gaps = 0;
+  int loads = 0, unloads = 0;
   std::vector<std::string> markers;
 
   void apply(const JournalRecord& record) override {
@@ -51,7 +51,6 @@ struct Latest final : JournalState {
   void apply_marker(ProducerId producer, bool committed) override {
     markers.push_back(std::to_string(producer.value) + (committed ? " commits" : " aborts"));
   }
-  void on_gap() override { ++gaps; }
   void on_loaded() override { ++loads; }
   void on_unloaded() override {
     ++unloads;
@@ -116,24 +115,6 @@ TEST(Journal, AWriteIsAppliedAtOnceAndAnsweredWhenCommitted) {
   EXPECT_EQ(*write, ErrorCode::NONE);
   EXPECT_EQ(*read, ErrorCode::NONE);
   EXPECT_EQ(*on.read(), ErrorCode::NONE) << "nothing to wait for";
-}
-
-TEST(Journal, ALoadReportsTheRecordsThatCompactionHasRemoved) {
-  Fixture on;
-  on.lead();
-  for (const char* value : {"1", "2", "3", "4"}) on.write("a", value);
-  on.log.commit_all();
-  const auto gaps_in_a_load = [&] {
-    on.journal.resign(std::nullopt);
-    on.state.gaps = 0;
-    on.lead();
-    return on.state.gaps;
-  };
-  EXPECT_EQ(gaps_in_a_load(), 0);
-  on.log.batches.erase(on.log.batches.begin() + 2);
-  EXPECT_EQ(gaps_in_a_load(), 1);
-  on.log.batches.erase(on.log.batches.begin());
-  EXPECT_EQ(gaps_in_a_load(), 2);
 }
 
 TEST(Journal, ATransactionIsWrittenAndEndedWhereItLies) {

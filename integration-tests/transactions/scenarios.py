@@ -226,6 +226,34 @@ def test_returning_coordinator(scenario: Scenario) -> None:
     scenario.check_offset()
 
 
+def test_two_old_connections(scenario: Scenario) -> None:
+    """The abandoned connection and the current one are both older than the coordinator's term."""
+    scenario.start()
+    move_group_coordinators(scenario.setup, 1)
+    scenario.transact("commit", 1)
+    proxy = scenario.setup.proxies[1]
+    hold = proxy.holds[scenario.name] = Hold(HELD_APIS["TxnOffsetCommit"])
+    with ThreadPoolExecutor(1) as pool:
+        sent = pool.submit(scenario.transact, "commit", 2)
+        wait_until(lambda: hold.requests, "the first copy")
+        stall = proxy.stalls[scenario.name] = Stall(HELD_APIS["TxnOffsetCommit"])
+        wait_until(lambda: stall.requests, "the retry")
+        for broker in (2, 1):
+            move_group_coordinators(scenario.setup, broker)
+        del proxy.stalls[scenario.name]
+        proxy.deliver(stall)
+        sent.result()
+    scenario.run("begin send offsets", 3)
+    hold.release(closes=False)
+    scenario.end("commit", 3)
+
+
+def test_moving_coordinator(scenario: Scenario) -> None:
+    """Both tests move all coordinators, so they cannot run at the same time."""
+    test_returning_coordinator(scenario)
+    test_two_old_connections(Scenario(scenario.setup, f"{scenario.name}.2", [[1], [2]]))
+
+
 def abort_stalled_send(scenario: Scenario, proxy: Proxy, api: str, number: int) -> Stall:
     proxy.stalls[scenario.name] = Stall(HELD_APIS[api])
     scenario.run("begin")
@@ -375,7 +403,7 @@ def list_tests(client: str, broker_count: int) -> Tests:
         return {f"{client}.failover": test_failover} if client.startswith("java") else {}
     if broker_count == 2:
         if client == "librdkafka":
-            return {"librdkafka.returning-coordinator": test_returning_coordinator}
+            return {"librdkafka.returning-coordinator": test_moving_coordinator}
         if client != "kafkajs":
             return {"aiokafka.two-brokers": test_outcomes} if client == "aiokafka" else {}
         return {

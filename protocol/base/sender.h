@@ -29,7 +29,7 @@ struct Sender {
   MonoTime aborted_at{};        // see Peer
   bool may_be_aiokafka = false;
   bool is_librdkafka_2 = false;       // or later
-  bool has_harmless_offsets = false;  // see LoadedTransactions
+  bool has_harmless_offsets = false;  // They cannot undo a later commit.
 
   // These clients give the sequence numbers of a failed batch to other records, even if it was
   // stored.

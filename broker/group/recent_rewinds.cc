@@ -1,0 +1,33 @@
+#include "broker/group/recent_rewinds.h"
+
+#include <algorithm>
+
+namespace quokka {
+namespace {
+
+constexpr std::string_view kRewoundHeader = "rewound_ms";  // Its value is an int64.
+
+}  // namespace
+
+void RecentRewinds::annotate(JournalEntry& entry, const std::string& group, bool is_rewind,
+                             WallTime now) const {
+  if (!is_rewind && !contains(group, now)) return;
+  std::vector<uint8_t> value(sizeof(int64_t));
+  store_be(value.data(), is_rewind ? now.ms : rewound_at_.find(group)->ms);
+  entry.headers.push_back({std::string(kRewoundHeader), std::move(value)});
+}
+
+void RecentRewinds::apply(const std::string& group, std::span<const HeaderView> headers,
+                          MonoTime now) {
+  const auto header = std::ranges::find(headers, kRewoundHeader, &HeaderView::key);
+  if (header == headers.end() || !header->value || header->value->size() != sizeof(int64_t)) return;
+  WallTime& known = rewound_at_.update(group, now);
+  known.ms = std::max(known.ms, load_be<int64_t>(header->value->data()));
+}
+
+bool RecentRewinds::contains(const std::string& group, WallTime now) const {
+  const WallTime* const rewound_at = rewound_at_.find(group);
+  return rewound_at != nullptr && rewound_at->ms >= now.ms - kRequestDelayMax.to_millis();
+}
+
+}  // namespace quokka
