@@ -77,7 +77,7 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
     auto connection = i < first_attempts ? connect(address, first_timeout) : connect(address);
     if (connection.ok()) return (bootstrap_ = std::move(*connection)).get();
     if (loop_.is_past_deadline())
-      return Error{ErrorCode::REQUEST_TIMED_OUT, connection.error().message};
+      return Error{ErrorCode::REQUEST_TIMED_OUT, connection.error().message, connection.error().authentication};
     // The other brokers have the same users and would refuse this login as well, and their certificates are usually of the same authority.
     const ErrorCode code = connection.code();
     if (code == ErrorCode::SASL_AUTHENTICATION_FAILED || code == ErrorCode::UNSUPPORTED_SASL_MECHANISM || code == ErrorCode::INVALID_CONFIG)

@@ -158,8 +158,9 @@ Result<HttpResponse> TokenLogin::request_with_retries(std::optional<Duration> ti
     request.timeout = std::max(loop.limited(request_.timeout), Duration::millis(1));
     Result<HttpResponse> response = send_http(request);
     const std::optional<MonoTime> next = backoff.next_attempt(loop.now());
-    if (!is_worth_retrying(response) || !next || loop.is_past_deadline()) return response;
+    if (!is_worth_retrying(response) || !next) return response;
     loop.run_until([] { return false; }, *next - loop.now());
+    if (loop.is_past_deadline()) return response;
   }
 }
 

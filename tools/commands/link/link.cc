@@ -57,6 +57,7 @@ Result<LinksReport> send_command(const LinkInvocation& invocation, const LinkCom
   Result<LinksReport> report = command_link(client, command, invocation.deadline);
   if (report || !invocation.deadline || !invocation.timeout || client.now() < *invocation.deadline)
     return report;
+  if (report.error().authentication == AuthenticationFailure::no_credential) return report;
   return Error{ErrorCode::REQUEST_TIMED_OUT,
                "The command is not complete after " + duration_text(*invocation.timeout) + ". " +
                    waits_for + " Run the command again when that is resolved."};
