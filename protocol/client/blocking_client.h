@@ -99,7 +99,7 @@ class BlockingClient {
         warn_once(outcome.error().message + "; trying again for " + std::to_string(settings_.api_timeout.to_millis()) + " ms (default.api.timeout.ms)");
       pause(settings_.retry_backoff);
       if (loop_.is_past_deadline())
-        return decltype(outcome)(Error{ErrorCode::REQUEST_TIMED_OUT, outcome.error().message});
+        return decltype(outcome)(Error{ErrorCode::REQUEST_TIMED_OUT, outcome.error().message, outcome.error().authentication});
     }
   }
 
