@@ -3,8 +3,11 @@
 command_line  the options, and the setup and cleanup of a run
 runner        starts clusters, warms them up and measures them by turns
 report        writes results.md, results.json and results.svg
+capacity_plot draws the curves of capacity
 results       the measured figures and their ratios
 workloads     the table of all workloads
+capacity      the latency against the offered rate
+storms        a producer beside a client that overloads a broker
 links         measurements of links, beside MirrorMaker 2
 copiers       a link and MirrorMaker 2 behind one interface
 mirror_maker  the jars and the configs of MirrorMaker 2

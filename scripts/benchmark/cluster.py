@@ -183,6 +183,13 @@ class Cluster:
     def bootstrap(self) -> str:
         return ",".join(f"127.0.0.1:{broker.port}" for broker in self.brokers if broker.is_alive())
 
+    def tls_options(self) -> dict[str, object]:
+        """Returns the options with which measure() uses the TLS listener of the last broker."""
+        return {
+            "bootstrap_server": f"127.0.0.1:{self.tls_port}",
+            "command_config": self.directory / "client.properties",
+        }
+
     def log_directories(self) -> str:
         return ",".join(str(broker.log.with_name("data")) for broker in self.brokers)
 

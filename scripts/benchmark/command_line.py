@@ -4,8 +4,8 @@ It starts ZooKeeper and brokers on free ports of 127.0.0.1, with data below buil
 Quokka by turns with each Apache Kafka and with the baseline. Each figure is the median of the
 rounds, with the minimum and the maximum. A ratio compares Quokka with the better Kafka for that
 figure, and is above 1 where Quokka is better. After each workload, the results so far are written
-to build/bench/ as results.md, results.json and results.svg. docs/reference/benchmarks.md has the
-method.
+to build/bench/ as results.md, results.json, results.svg and results.capacity.svg.
+docs/reference/benchmarks.md has the method.
 """
 
 import argparse

@@ -29,6 +29,7 @@ class Job:
     seconds: int
     rate: int  # records per second; 0 if the load runs as fast as it can
     read_gigabytes: float  # for beside_a_disk_reader()
+    is_warm_up: bool = False
 
 
 Load = Callable[[Job], Figures]
@@ -45,8 +46,7 @@ def generated(workload: str, is_tls: bool = False, **fixed: object) -> Load:
         if job.rate:
             options["rate"] = job.rate
         if is_tls:
-            options["bootstrap_server"] = f"127.0.0.1:{cluster.tls_port}"
-            options["command_config"] = cluster.directory / "client.properties"
+            options |= cluster.tls_options()
         return cluster.measure(workload, **options)
 
     return load

@@ -5,10 +5,11 @@ import json
 import statistics
 from pathlib import Path
 
+from . import capacity_plot
 from .mirror_maker import MIRROR_MAKER
 from .results import Results, Row
 from .systems import BASELINE, QUOKKA
-from .workloads import SECTIONS, Figure
+from .workloads import CAPACITY, SECTIONS, Figure
 
 COLOURS = ("#2f6f9f", "#c9973f", "#a8552f", "#8a8a8a", "#5f8f4f")
 
@@ -138,3 +139,6 @@ def write_results(results: Results, conditions: dict[str, str], directory: Path)
     (directory / "results.md").write_text(tables(results, conditions))
     (directory / "results.json").write_text(json.dumps(everything, indent=1) + "\n")
     (directory / "results.svg").write_text(plot(results))
+    if curves := [row for row in results.rows if row.workload.section == CAPACITY]:
+        colours = dict(zip([QUOKKA, *results.kafkas], COLOURS, strict=False))
+        (directory / "results.capacity.svg").write_text(capacity_plot.plot(curves, colours))

@@ -164,7 +164,7 @@ class Runner:
     def _step(self, row: Row, cluster: Cluster) -> Figures:
         assert row.workload.load
         seconds = WARM_UP_STEP_SECONDS if cluster.system.is_kafka else 1
-        return row.workload.load(Job(cluster, row.workload.topic, seconds, row.rate, 0))
+        return row.workload.load(Job(cluster, row.workload.topic, seconds, row.rate, 0, True))
 
     def _warm_up(self, row: Row, cluster: Cluster) -> Figures | None:
         """Returns the figures of the last step, or None with --warm-up 0."""

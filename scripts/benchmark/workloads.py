@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 from functools import partial
 
-from . import links, scenarios, tiering
+from . import capacity, links, scenarios, storms, tiering
 from .cluster import Topic
 from .loads import Load, beside_a_disk_reader, generated, librdkafka_application
 
@@ -11,7 +11,8 @@ FILL_MEGABYTES = 537  # 512 MiB, which exceeds the CPU caches
 DISK_READER_MEGABYTES = 2000
 
 # The sections of the report, in its order.
-SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS, TIERING, LINKS = (
+CAPACITY, STORMS = "Capacity", "Beside a storm"
+_OTHERS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS, TIERING, LINKS = (
     "librdkafka applications",
     "Throughput",
     "Replication and latency",
@@ -22,6 +23,7 @@ SECTIONS = APPLICATIONS, THROUGHPUT, LATENCY, TLS, QUEUES, SCALING, RESTARTS, TI
     "Tiered storage",
     "Links",
 )
+SECTIONS = (CAPACITY, STORMS, *_OTHERS)
 
 
 @dataclass(frozen=True)
@@ -98,6 +100,37 @@ def _queue(consumers: int) -> Workload:
     topic = Topic(1, megabytes=FILL_MEGABYTES)
     workload = Workload(name, title, QUEUES, figures, generated(name), topic=topic)
     return replace(workload, uses_share_groups=True)
+
+
+def _capacity(brokers: int, is_tls: bool) -> Workload:
+    name = "capacity" + "-replicated" * (brokers > 1) + "-tls" * is_tls
+    title = ("three replicas" if brokers > 1 else "one broker") + ", TLS" * is_tls
+    label = f"thousand records/s with a p99 below {capacity.P99_MS_MAX} ms"
+    figures = (Figure("capacity", label, 0, True, 1e-3),)
+    return Workload(name, title, CAPACITY, figures, capacity.curve(is_tls), brokers=brokers)
+
+
+def _storms() -> list[Workload]:
+    figures = (
+        replace(P99, label="p99 ms of an acks=all producer", digits=1),
+        Figure("suspicions", "brokers suspected", 0),
+        Figure("requests_per_second", "requests/s of the storm", 0, True),
+    )
+    wide = Topic(3000)
+    rows = (
+        ("tls", "300 clients repeat TLS handshakes", storms.beside("reconnect-storm", True), None),
+        (
+            "compression",
+            "30 clients send batches of 32 MiB",
+            storms.beside("compression-storm"),
+            None,
+        ),
+        ("metadata", "200 clients ask for 3,000 partitions", storms.beside("metadata-storm"), wide),
+    )
+    return [
+        Workload(f"storm-{name}", title, STORMS, figures, load, brokers=3, topic=topic)
+        for name, title, load, topic in rows
+    ]
 
 
 def _fail_over(name: str, topic: str, scenario: scenarios.Scenario) -> Workload:
@@ -246,6 +279,8 @@ def all_workloads(partitions: int) -> list[Workload]:
             brokers=3,
             rate=5000,
         ),
+        *(_capacity(brokers, is_tls) for brokers in (1, 3) for is_tls in (False, True)),
+        *_storms(),
         Workload("produce-tls", "writes over TLS", TLS, WRITING, generated("produce", is_tls=True)),
         _reading("catch-up-1", "reads from the page cache, 1 connection", 1),
         _reading("catch-up-2", "reads from the page cache, 2 connections", 2),

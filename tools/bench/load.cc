@@ -17,7 +17,7 @@ constexpr size_t kReadBackMax = 100;  // the number of partitions whose last bat
 // Builds the batch that every request of a load carries.
 std::vector<uint8_t> load_batch(const LoadSettings& settings, WallTime now) {
   constexpr size_t kRecordHeadBytesMax = 10;  // for a record without key and headers
-  BatchBuilder builder{BatchFields{}};
+  BatchBuilder builder({.compression = {settings.codec}});
   const std::vector<uint8_t> value(static_cast<size_t>(settings.record_bytes), 'x');
   do builder.add(now.ms, std::nullopt, value);
   while (builder.plain_size() + value.size() + kRecordHeadBytesMax <=

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "protocol/client/blocking_client.h"
+#include "protocol/records/record_batch.h"
 #include "tools/bench/latencies.h"
 
 namespace quokka {
@@ -35,6 +36,7 @@ struct LoadSettings {
   int32_t record_bytes = 100;
   int32_t batch_bytes = 16384;
   int16_t acks = 1;
+  CompressionCodec codec = CompressionCodec::NONE;  // of write_load()
   // write_load() and read_load() end at the latest after this many bytes.
   int64_t bytes_max = INT64_MAX;
 
@@ -66,6 +68,14 @@ Result<LoadResult> end_to_end_load(const LoadSettings& settings);
 // request has one partition, and each poll names all partitions of its broker. Each record must
 // arrive exactly once.
 Result<LoadResult> keyed_events_load(const LoadSettings& settings);
+// Four producers send on schedule, with a linger of 1 ms and batches of up to `batch_bytes`, to
+// `connections` partitions in rotation. One consumer reads all of them. Each record must arrive
+// exactly once. The load ends early if the backlog reaches a second.
+Result<LoadResult> offered_load(const LoadSettings& settings);
+// Each connection asks the first bootstrap server for the metadata of all topics, without a pause.
+Result<LoadResult> metadata_storm(const LoadSettings& settings);
+// Each of `connections` clients connects to that server, sends ApiVersions, and starts again.
+Result<LoadResult> reconnect_storm(const LoadSettings& settings);
 // Opens connections, `in_flight` at a time. Each sends one ApiVersions request and stays open. The
 // result has one latency and one request for each connection.
 Result<LoadResult> connection_load(const LoadSettings& settings);

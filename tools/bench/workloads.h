@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/records/record_batch.h"
+
 namespace quokka {
 
 struct BenchWorkload {
@@ -15,7 +17,10 @@ struct BenchWorkload {
     COLD_READ,
     END_TO_END,
     KEYED_EVENTS,
+    OFFERED,
     CONNECTIONS,
+    METADATA_STORM,
+    RECONNECT_STORM,
     GROUPS,
     QUEUE,
     LEADERS
@@ -34,6 +39,7 @@ struct BenchWorkload {
   int16_t replicas = 1;
   int32_t rate = 0;
   int32_t groups = 1;
+  CompressionCodec codec = CompressionCodec::NONE;
 };
 
 inline constexpr std::string_view kDefaultWorkloads = "produce,fetch";

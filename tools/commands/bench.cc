@@ -46,7 +46,8 @@ ToolUsage usage() {
        {"replication-factor", Argument::INTEGER,
         "The number of replicas of each partition. Default: 1 for produce and fetch."},
        {"rate", Argument::INTEGER,
-        "Records per second in keyed-events and the end-to-end workloads, over all connections."},
+        "Records per second in offered, keyed-events and the end-to-end workloads, over all "
+        "connections."},
        {"groups", Argument::INTEGER,
         "The number of groups in the workloads group and groups. Each has --connections members."},
        {"fetch-size", Argument::INTEGER,
@@ -56,8 +57,8 @@ ToolUsage usage() {
        {"topic", Argument::TEXT,
         "Use this existing topic, and do not delete it. No other producer may write to it."},
        {"partitions", Argument::INTEGER,
-        "The number of partitions in keyed-events. Default: 1000. For the workload leaders: the "
-        "number that --topic must have. Default: its current number."},
+        "The number of partitions in keyed-events and offered. Default: 1000 and 100. For the "
+        "workload leaders: the number that --topic must have. Default: its current number."},
        {"log-dirs", Argument::TEXT,
         "Comma-separated log directories of brokers on this machine. cold-read evicts the topic's "
         "files from the page cache."},
@@ -127,9 +128,9 @@ class Bench {
     if (output)
       if (const Status made = BenchReport::make_directory(*output); !made) return made;
     using Kind = BenchWorkload::Kind;
-    warn_if_unused("rate", {Kind::END_TO_END, Kind::KEYED_EVENTS});
+    warn_if_unused("rate", {Kind::END_TO_END, Kind::KEYED_EVENTS, Kind::OFFERED});
     warn_if_unused("groups", {Kind::GROUPS});
-    warn_if_unused("partitions", {Kind::KEYED_EVENTS, Kind::LEADERS});
+    warn_if_unused("partitions", {Kind::KEYED_EVENTS, Kind::OFFERED, Kind::LEADERS});
     BenchReport report(options_.has("json"), !brokers_.empty());
     const std::string workloads = options_.text_or("workloads", kDefaultWorkloads);
     for (const std::string_view name : between_commas(workloads)) {
@@ -159,7 +160,8 @@ class Bench {
     LoadSettings load;
     load.client = client_;
     load.connections = number("connections", workload.connections);
-    if (workload.kind == BenchWorkload::Kind::KEYED_EVENTS)
+    if (workload.kind == BenchWorkload::Kind::KEYED_EVENTS ||
+        workload.kind == BenchWorkload::Kind::OFFERED)
       load.connections = number("partitions", workload.connections);
     load.in_flight = number("in-flight", workload.in_flight);
     load.duration = Duration::seconds(number("seconds", 5));
@@ -167,6 +169,7 @@ class Bench {
     load.batch_bytes = number("batch-size", workload.batch_bytes);
     load.fetch_bytes = number("fetch-size", load.fetch_bytes);
     load.acks = workload.acks;
+    load.codec = workload.codec;
     if (options_.has("acks")) load.acks = *options_.text("acks") == "1" ? int16_t{1} : int16_t{-1};
     load.rate = number("rate", workload.rate);
     load.groups = number("groups", workload.groups);
@@ -181,6 +184,8 @@ class Bench {
     load.on_progress = line.of(workload.name);
     if (workload.kind == BenchWorkload::Kind::LEADERS) return time_until_led();
     if (workload.kind == BenchWorkload::Kind::CONNECTIONS) return connection_load(load);
+    if (workload.kind == BenchWorkload::Kind::METADATA_STORM) return metadata_storm(load);
+    if (workload.kind == BenchWorkload::Kind::RECONNECT_STORM) return reconnect_storm(load);
     if (const auto topic = options_.text("topic")) {
       load.topic = *topic;
       return measure(workload, load);
@@ -201,6 +206,7 @@ class Bench {
       filling.on_progress = line.of("filling the topic");
       if (const Result<LoadResult> filled = write_load(filling); !filled) return filled;
     } else if (replicas > 1 && (workload.kind == BenchWorkload::Kind::WRITE ||
+                                workload.kind == BenchWorkload::Kind::OFFERED ||
                                 workload.kind == BenchWorkload::Kind::END_TO_END)) {
       if (const Status replicated = await_followers(load); !replicated) return replicated.error();
     }
@@ -211,6 +217,7 @@ class Bench {
     if (workload.kind == BenchWorkload::Kind::WRITE) return write_load(load);
     if (workload.kind == BenchWorkload::Kind::END_TO_END) return end_to_end_load(load);
     if (workload.kind == BenchWorkload::Kind::KEYED_EVENTS) return keyed_events_load(load);
+    if (workload.kind == BenchWorkload::Kind::OFFERED) return offered_load(load);
     if (workload.kind == BenchWorkload::Kind::GROUPS) return group_load(load);
     if (workload.kind == BenchWorkload::Kind::QUEUE) return queue_load(load);
     if (workload.kind == BenchWorkload::Kind::COLD_READ) {

@@ -1,0 +1,42 @@
+"""Measures a connected acks=all producer while another client overloads one of the brokers."""
+
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+
+from .cluster import Cluster, Topic
+from .loads import Job, Load
+from .rules import Figures
+
+RATE = 300
+STEADY = Topic(6, replicas=3, label="steady")
+
+
+def _suspicions(cluster: Cluster) -> int:
+    return sum(
+        each.log.read_text(errors="replace").count(" is suspected") for each in cluster.brokers
+    )
+
+
+def _beside(storm: str, is_tls: bool, job: Job) -> Figures:
+    cluster = job.cluster
+    target = {"bootstrap_server": f"127.0.0.1:{cluster.brokers[-1].port}"}
+    options = cluster.tls_options() if is_tls else target
+    if STEADY not in cluster.topics:
+        cluster.create_topic(STEADY)
+    steady = partial(cluster.measure, "end-to-end-replicated", topic=STEADY.name, rate=RATE)
+    steady(seconds=1)
+    suspicions = _suspicions(cluster)
+    with ThreadPoolExecutor() as threads:
+        stormed = threads.submit(cluster.measure, storm, seconds=job.seconds + 1, **options)
+        beside = steady(seconds=job.seconds)
+        storm_rate = stormed.result()["requests_per_second"]
+    return {
+        "p99_ms": beside["produce_p99_ms"],
+        "requests_per_second": storm_rate,
+        "suspicions": _suspicions(cluster) - suspicions,
+    }
+
+
+def beside(storm: str, is_tls: bool = False) -> Load:
+    """`storm` is a workload of `quokka bench`."""
+    return partial(_beside, storm, is_tls)
