@@ -15,7 +15,7 @@ constexpr int32_t kNearbyBytes = 4 << 20, kLaneBytesMax = 64 << 20;
 // A response below this size is followed by a short pause. One request then carries many batches,
 // which saves most of the CPU that a steady trickle would cost both clusters.
 constexpr int64_t kSmallResponseBytes = 256 << 10;
-constexpr Duration kGatherTime = Duration::millis(20);
+constexpr Duration kGatherTime = Duration::millis(5);
 // Without topic ids, a topic could be deleted and created again unnoticed during a longer pause.
 constexpr Duration kUnwatchedMax = Duration::seconds(3);
 
