@@ -31,6 +31,7 @@
 #include "broker/net/server.h"
 #include "broker/node/node.h"
 #include "broker/replica/replica_table.h"
+#include "broker/runtime/low_priority_pool.h"
 #include "broker/runtime/remote_threads.h"
 #include "broker/runtime/source_streams.h"
 #include "broker/security/current_security.h"
@@ -165,6 +166,8 @@ struct Broker::Parts final : public CallSource {
   ThreadPool control_thread{1, SIZE_MAX, "control"};
   ThreadPool read_threads;
   ColdReadPool cold_reads{read_threads};
+  ThreadPool heavy_threads{usable_cores(), SIZE_MAX, "heavy"};
+  LowPriorityPool heavy_pool{heavy_threads};
   const Result<std::unique_ptr<RemoteThreads>> remote = RemoteThreads::open(config);  // an error fails the start
   ConnectionLimitUpdater connection_limits{pool};
   EventLoops loops;
@@ -267,6 +270,7 @@ NodePorts Broker::Parts::node_ports() {
     made.control_plane = &with_login(*control_plane_streams, coordination, peers);
   }
   made.control_pool = &control_thread;
+  made.heavy_pool = &heavy_pool;
   made.request_memory_bytes = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : usable_memory_bytes() / 8;
   made.open_source_streams = [this](Loop& loop, const Properties& client) { return source_streams.open(dynamic_cast<EventLoop&>(loop), client); };
   if (remote && *remote) made.remote.emplace((*remote)->ports());
@@ -304,7 +308,7 @@ void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::
 Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) {
   if (const Status resolved = connection_limits.resolve_hosts(node.config()); !resolved) return resolved.error();
   server = std::make_unique<Server>(server_settings(node.config(), connection_limits.limits(node.config())), handled_keys(),
-                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals()});
+                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals(), &node.context().services().get<ClientLoads>()});
   // The loops were made before the settings in ZooKeeper were read.
   server->use_loops(node.config().num_network_threads + node.config().num_io_threads);
   // Logins to other brokers were made before the settings in ZooKeeper were read, and may need a first token of the identity provider.
@@ -492,6 +496,7 @@ void Broker::Parts::stop() {
   control_thread.stop();
   pool.stop();
   read_threads.stop();
+  heavy_threads.stop();
   if (*remote) (*remote)->stop();
   if (page_threads) page_threads->stop();
   if (admin) admin->stop();

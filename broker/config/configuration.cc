@@ -6,10 +6,7 @@ namespace quokka {
 
 void Configuration::set(ConfigSnapshot now) {
   const auto changed = std::make_shared<const ConfigSnapshot>(std::move(now));
-  {
-    MutexLock lock(mutex_);
-    current_ = changed;
-  }
+  current_.set(changed);
   for (auto& listener : listeners_) listener(changed);
 }
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "broker/config/broker_config.h"
+#include "protocol/base/current.h"
 #include "protocol/base/function.h"
-#include "protocol/base/mutex.h"
 
 namespace quokka {
 
@@ -25,10 +25,7 @@ class Configuration {
   explicit Configuration(ConfigSnapshot first) : current_(std::make_shared<const ConfigSnapshot>(std::move(first))) {}
 
   // Any thread. Never null.
-  ConfigSnapshotPtr get() const {
-    MutexLock lock(mutex_);
-    return current_;
-  }
+  ConfigSnapshotPtr get() const { return current_.get(); }
 
   // The two below are called by one thread at a time. `changed` runs within set(), when get() already returns the new snapshot. What
   // it captures must outlive this.
@@ -46,8 +43,7 @@ class Configuration {
   }
 
  private:
-  mutable Mutex mutex_;
-  ConfigSnapshotPtr current_ GUARDED_BY(mutex_);
+  Current<ConfigSnapshot> current_;
   std::vector<Function<void(const ConfigSnapshotPtr&)>> listeners_;
   Trial trial_;
 };

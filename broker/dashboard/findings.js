@@ -11,6 +11,7 @@ const SEVERITIES = ['error', 'warning', 'notice'];
 const TITLES = {
   'authentication-fails': 'Brokers cannot authenticate to each other',
   'broker-flapping': 'A broker is on probation',
+  'client-load': 'A client keeps a broker busy',
   'client-refused': 'Rejected requests',
   'client-throttled': 'Quota exceeded',
   clock: 'Clock skew',

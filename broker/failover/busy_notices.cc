@@ -24,7 +24,8 @@ Duration BusyNotices::measure_lag() {
       continue;
     }
     ping.posted_at = now;
-    context_.ports().loops[i].loop.post([has_run = ping.has_run] { *has_run = true; });
+    context_.ports().loops[i].loop.post_behind_requests(
+        [has_run = ping.has_run] { *has_run = true; });
   }
   return lag;
 }

@@ -12,7 +12,7 @@
 
 namespace quokka {
 
-// Heartbeat requests queue in the event loops like other requests. While those loops lag, this
+// A heartbeat on a new connection waits behind the handshakes of clients. While a loop lags, this
 // class sends busy notices to the broker's witnesses from the coordination loop, which serves no
 // clients. A busy notice is a PeerHeartbeat request with busy_broker_id.
 //

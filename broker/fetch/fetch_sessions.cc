@@ -157,17 +157,17 @@ std::vector<bool> FetchSession::note(const std::vector<FetchWish>& wishes, const
 }
 
 size_t FetchSessions::size() const {
-  MutexLock lock(mutex_);
+  ReadLock lock(mutex_);
   return sessions_.size();
 }
 
 size_t FetchSessions::partitions() const {
-  MutexLock lock(mutex_);
+  ReadLock lock(mutex_);
   return partitions_;
 }
 
 uint64_t FetchSessions::evictions() const {
-  MutexLock lock(mutex_);
+  ReadLock lock(mutex_);
   return evictions_;
 }
 
@@ -179,15 +179,20 @@ bool FetchSessions::has_room(size_t partitions) const {
 bool FetchSessions::make_room(const Request& request, MonoTime now) {
   const size_t wanted = request.wishes.size();
   if (wanted > settings_.partitions_max) return false;
-  for (auto at = by_last_use_.begin(); !has_room(wanted) && at != by_last_use_.end();) {
-    const int32_t id = (at++)->second;
-    const FetchSession& candidate = *sessions_.at(id);
-    const bool idle = now - candidate.last_used_ > settings_.idle_before_eviction;
+  if (has_room(wanted)) return true;
+  std::vector<std::pair<MonoTime, int32_t>> by_last_use;
+  for (const auto& [id, session] : sessions_) {
+    const FetchSession& candidate = *session;
+    const MonoTime last_used = candidate.last_used_;
+    const bool idle = now - last_used > settings_.idle_before_eviction;
     const bool settled = now - candidate.created_ > settings_.idle_before_eviction;
     const bool worth_less = (!candidate.privileged_ && request.from_follower) ||
                             (candidate.privileged_ == request.from_follower && settled && candidate.cached_size_ < wanted);
-    if (!idle && !worth_less) continue;
-    remove(id);
+    if (idle || worth_less) by_last_use.emplace_back(last_used, id);
+  }
+  std::ranges::sort(by_last_use);
+  for (auto at = by_last_use.begin(); !has_room(wanted) && at != by_last_use.end(); ++at) {
+    remove(at->second);
     ++evictions_;
   }
   return has_room(wanted);
@@ -196,7 +201,7 @@ bool FetchSessions::make_room(const Request& request, MonoTime now) {
 // Returns how often a fetch reads all partitions of the session, including the idle ones. Each costs some microseconds, so a follower's session with
 // more than 5,000 partitions gets 2 ms per partition, up to two minutes.
 Duration FetchSessions::time_between_looks(const FetchSession& session) const {
-  const int64_t scaled_ms = session.privileged_ ? std::min<int64_t>(2 * static_cast<int64_t>(session.cached_size_), 120'000) : 0;
+  const int64_t scaled_ms = session.privileged_ ? std::min<int64_t>(2 * static_cast<int64_t>(session.cached_size_.load()), 120'000) : 0;
   return scaled_ms > 10'000 ? std::max(settings_.quiet_max, Duration::millis(scaled_ms)) : settings_.quiet_max;
 }
 
@@ -221,7 +226,6 @@ FetchSessionPtr FetchSessions::create(const Request& request, MonoTime now) {
     session->between_looks_ = settings_.quiet_max;
     partitions_ += request.wishes.size();
     sessions_.emplace(id, session);
-    by_last_use_.emplace(std::pair(now, id), id);
   }
   // It has its room; nobody knows its id yet.
   session->update(request.wishes, {});
@@ -231,20 +235,22 @@ FetchSessionPtr FetchSessions::create(const Request& request, MonoTime now) {
 void FetchSessions::remove(int32_t id) {
   const auto found = sessions_.find(id);
   if (found == sessions_.end()) return;
-  by_last_use_.erase({found->second->last_used_, id});
   partitions_ -= found->second->cached_size_;
   sessions_.erase(found);
 }
 
 // Finds the session and takes its next epoch, so that of two requests with one epoch only the first goes on.
 FetchSessionPtr FetchSessions::advance(const Request& request, MonoTime now, bool& looks_at_all, FetchContext& context) {
-  MutexLock lock(mutex_);
-  const auto found = sessions_.find(request.session_id);
-  if (found == sessions_.end()) {
+  FetchSessionPtr session;
+  {
+    ReadLock lock(mutex_);
+    if (const auto found = sessions_.find(request.session_id); found != sessions_.end()) session = found->second;
+  }
+  if (!session) {
     context.error = ErrorCode::FETCH_SESSION_ID_NOT_FOUND;
     return nullptr;
   }
-  FetchSessionPtr session = found->second;
+  MutexLock lock(session->mutex_);
   if (session->epoch_ != request.session_epoch) {
     context.error = ErrorCode::INVALID_FETCH_SESSION_EPOCH;
     return nullptr;
@@ -253,10 +259,8 @@ FetchSessionPtr FetchSessions::advance(const Request& request, MonoTime now, boo
     context.error = ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR;
     return nullptr;
   }
-  by_last_use_.erase({session->last_used_, session->id()});
   session->epoch_ = next_epoch(session->epoch_);
   session->last_used_ = now;
-  by_last_use_.emplace(std::pair(now, session->id()), session->id());
   looks_at_all = now - session->looked_at_all_ >= session->between_looks_;
   if (looks_at_all) {
     session->looked_at_all_ = now;
@@ -272,6 +276,7 @@ FetchSessionPtr FetchSessions::advance(const Request& request, MonoTime now, boo
 
 // Takes room for so many more, if there is.
 bool FetchSessions::grow(const FetchSession& session, size_t partitions) {
+  if (partitions == 0) return true;
   MutexLock lock(mutex_);
   const auto kept = sessions_.find(session.id());
   if (kept == sessions_.end() || kept->second.get() != &session) return true;  // evicted meanwhile: this request is its last
@@ -284,7 +289,7 @@ bool FetchSessions::grow(const FetchSession& session, size_t partitions) {
 FetchContext FetchSessions::open(Request request, MonoTime now) {
   FetchContext context;
   if (request.session_epoch == kNewSession || request.session_epoch == kNoSession) {
-    {
+    if (request.session_id != 0) {
       MutexLock lock(mutex_);
       remove(request.session_id);
     }
@@ -310,15 +315,17 @@ FetchContext FetchSessions::open(Request request, MonoTime now) {
   context.wishes = session->wishes();
   const size_t size = session->size();
   if (size > context.wishes.size()) context.quiet = session;
-  MutexLock lock(mutex_);
-  if (size == 0) {  // the client forgot all of it: the session ends
-    remove(session->id());
-    return context;
-  }
-  const auto kept = sessions_.find(session->id());
-  if (kept != sessions_.end() && kept->second == session) {
-    partitions_ += size - session->cached_size_;
-    session->cached_size_ = size;
+  if (size == 0 || size != session->cached_size_) {
+    MutexLock lock(mutex_);
+    if (size == 0) {  // the client forgot all of it: the session ends
+      remove(session->id());
+      return context;
+    }
+    const auto kept = sessions_.find(session->id());
+    if (kept != sessions_.end() && kept->second == session) {
+      partitions_ += size - session->cached_size_;
+      session->cached_size_ = size;
+    }
   }
   context.session = std::move(session);
   context.incremental = true;

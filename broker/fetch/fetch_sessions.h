@@ -22,6 +22,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/per_loop.h"
 #include "protocol/base/uuid.h"
 
 namespace quokka {
@@ -103,9 +104,8 @@ class FetchSessions {
 
   const Settings settings_;
   Random& random_;
-  mutable Mutex mutex_;
+  mutable ReadMostlyMutex mutex_;
   std::unordered_map<int32_t, FetchSessionPtr> sessions_ GUARDED_BY(mutex_);
-  std::map<std::pair<MonoTime, int32_t>, int32_t> by_last_use_ GUARDED_BY(mutex_);
   size_t partitions_ GUARDED_BY(mutex_) = 0;
   uint64_t evictions_ GUARDED_BY(mutex_) = 0;
 };
@@ -161,14 +161,14 @@ class FetchSession final : public IdlePartitions {
   const bool uses_topic_ids_;
   const bool privileged_;  // a follower's: while it is used, no session of a consumer takes its place
   const MonoTime created_;
-  // Guarded by the mutex of FetchSessions.
+  std::atomic<MonoTime> last_used_{MonoTime{0}};
+  std::atomic<size_t> cached_size_{0};  // It changes under the mutex of FetchSessions.
+  // Guarded by mutex_, once FetchSessions has listed the session.
   int32_t epoch_ = 1;  // expected next
-  MonoTime last_used_{0};
   MonoTime looked_at_all_{0};
   // These two change only when a fetch reads all partitions, because only then does each learn how long the follower may be silent.
   Duration between_looks_;
   int64_t idle_factor_ = 1;
-  size_t cached_size_ = 0;
 
   mutable Mutex mutex_;
   std::list<Entry> order_ GUARDED_BY(mutex_);  // the active partitions, in the order in which they are served

@@ -5,6 +5,7 @@
 
 #include "broker/control/control_requests.h"
 #include "broker/quota/client_quotas.h"
+#include "broker/request/work_class.h"
 #include "broker/security/quota_exemption.h"
 #include "broker/security/rule_store.h"
 #include "coord/configs/config_store.h"
@@ -24,6 +25,18 @@ std::optional<std::string> refusal(const HandledApi* api, Call& call) {
   if (api->callers == Callers::brokers && !call.peer().may_be_broker)
     return "it asked for " + std::string(name(api->key)) + ", which only brokers may send, and is not a registered broker that uses this listener";
   return std::nullopt;
+}
+
+// Gives the requests of brokers precedence; the handler does that for a follower's fetch. Returns false for a client on a screened connection.
+bool admit_broker(const HandledApi& api, Call& call, const Authorizer& authorizer) {
+  Peer& peer = call.peer();
+  const bool is_api_of_brokers = api.callers == Callers::brokers;
+  const bool may_be_brokers = is_api_of_brokers || api.key == ApiKey::ADD_PARTITIONS_TO_TXN || peer.is_screened;
+  if (may_be_brokers && is_exempt_from_quotas(call, is_api_of_brokers, authorizer)) {
+    call.count_as_inter_broker();
+    peer.is_screened = false;
+  }
+  return !peer.is_screened || work_class_of(api.key) == WorkClass::handshake;
 }
 
 bool waits_for_coordinator(ApiKey key) {
@@ -78,6 +91,8 @@ Dispatch::Dispatch(Services& services) : services_(services), quotas_(services.g
 void Dispatch::on_call(CallPtr call) {
   const HandledApi* api = find_handled_api(call->api_key());
   if (const auto why = refusal(api, *call)) return call->close(*why);
+  if (!admit_broker(*api, *call, services_.get<const Authorizer>()))
+    return call->close("this broker has reached max.connections or its limit of open files, and accepts only other brokers");
   if (!late_requests_.admit(*call)) return call->close(kRequestMayBeLate);
   const auto key = static_cast<ApiKey>(call->api_key());
   if (!LateRequests::may_precede_change(*call, subject_changed_at(key, services_))) return handle(*api, std::move(call));

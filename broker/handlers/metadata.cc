@@ -24,6 +24,7 @@
 #include "broker/quota/mutation_quota.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/gathering.h"
+#include "broker/request/heavy_work.h"
 #include "broker/topics/metadata_answer.h"
 #include "broker/topics/topic_creation.h"
 #include "coord/view/cluster_view.h"
@@ -39,6 +40,8 @@ namespace {
 constexpr std::string_view kClusterMetadataTopic = "__cluster_metadata";
 
 constexpr int16_t kNeverStrict = INT16_MAX;
+// A response with so many partitions takes about a millisecond.
+constexpr size_t kPartitionsOnLoopMax = 10'000;
 
 struct AutomaticTopics {
   TopicCreator& creator;
@@ -73,14 +76,17 @@ void create_missing(AutomaticTopics topics, Loop& coordination, std::shared_ptr<
 }
 
 void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity,
-            ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, ReplicaTable& replicas, const Access& access) {
+            ViewHolder& view_holder, TopicCreator& topics, Loop& coordination, ClientQuotas& quotas, ReplicaTable& replicas, const HeavyWork& heavy,
+            const Access& access) {
   // Tools such as `quokka explain` ask only for the brokers.
   const bool wants_topics = !decoded.request.topics || !decoded.request.topics->empty() || call->version() == 0;
   if (wants_topics && replicas.withholds_metadata()) return call->close(kMetadataIsStale);
   const ClusterViewPtr view = view_holder.get();
   const MutationQuota quota(quotas, *call, kNeverStrict);
-  const auto answer = std::make_shared<MetadataAnswer>(std::move(call), std::move(decoded), view, identity.cluster_id, access);
+  auto answer = std::make_shared<MetadataAnswer>(std::move(call), std::move(decoded), view, identity.cluster_id, access);
   if (const ErrorCode error = answer->check(); error != ErrorCode::NONE) return answer->fail(error);
+  if (heavy.pool != nullptr && answer->all_topics() && view->partition_count() > kPartitionsOnLoopMax)
+    return MetadataAnswer::send_from(*heavy.pool, view_holder, std::move(answer));
 
   std::vector<std::string_view> missing = answer->add_known();
   if (!missing.empty() && answer->may_create()) {

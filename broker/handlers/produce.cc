@@ -1,6 +1,7 @@
 // Produce (key 0), versions 0-11: appends batches to partitions that this broker leads.
 //
-// Each partition's batch is checked on the connection's loop, in the order of arrival. The batches of all requests that arrived together on
+// Each partition's batch is checked in the order of arrival, on the connection's loop or, if that takes long, as HeavyWork.
+// The batches of all requests that arrived together on
 // that loop are appended with one write for each partition (AppendQueue). With acks 0 nothing is answered (a failed partition closes the connection, the
 // only sign a client gets), with acks 1 the answer follows at once (but see AckHold), with acks -1 when every partition is committed or the time-out has passed. What
 // was appended and not committed (in time) is answered with its offset beside the error. Throttle times are 0.
@@ -30,6 +31,7 @@
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
 #include "broker/request/client_traits.h"
+#include "broker/request/heavy_work.h"
 #include "broker/request/producer_connections.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/txn/transaction_verifier.h"
@@ -51,6 +53,7 @@ struct Parts {
   ScratchPool& scratches;
   TransactionVerifier& verifier;
   ProducerConnections& connections;
+  const HeavyWork& heavy;
   const Access access;
 };
 
@@ -58,8 +61,10 @@ using TopicResponse = ProduceResponse::TopicProduceResponse;
 using PartitionResponse = TopicResponse::PartitionProduceResponse;
 
 constexpr int16_t kAcksAll = -1;
-// The batches of one request, which are read on the connection's loop, may be so many times the largest one (DecompressionLimits) together.
+// The batches of one request may be so many times the largest one (DecompressionLimits) together.
 constexpr size_t kDecompressedBatchesMax = 4;
+// A request leaves its loop for HeavyWork if it needs more than this. gzip takes a few milliseconds for each.
+constexpr size_t kDecompressedOnLoopMax = 2 << 20, kCompressedOnLoopMax = 64 << 10;
 
 // A produce from its first append until it is answered.
 class Produce final : public AppendQueue::Requester, public std::enable_shared_from_this<Produce> {
@@ -94,6 +99,14 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
     std::optional<ErrorCode> twin_refused{};  // of other records for this partition, which the version does not allow
   };
 
+  // A batch that may be appended if it is valid.
+  struct Permitted {
+    size_t index;
+    PartitionPtr partition;
+    Partition::AppendPermit permit;
+    std::optional<Validation> validation{};
+  };
+
   void collect();
   void unite(Outcome& first, const Outcome& second) const;
   std::optional<ErrorCode> refused_by_version(const Outcome& outcome) const;
@@ -110,6 +123,12 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   Result<Partition::AppendPermit> ask_permit(Partition& partition, const Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue);
   // Refuses the batch, or queues it for appending.
   void append(size_t index, const ClusterView& view);
+  // Any thread.
+  Validation validate(const Permitted& permitted, size_t decompressed_max);
+  // Returns false if the batch is too much work for the loop.
+  bool validate_on_loop(Permitted& permitted);
+  void validate_postponed();
+  void enqueue(Permitted permitted);
   void end_append();
   void on_all_appended();
   // Errors that say nothing about the log leave its start out of the answer, as Kafka does.
@@ -148,13 +167,15 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   const int16_t version_;
   Decoded<ProduceRequest> decoded_;
   boost::container::small_vector<Outcome, 1> outcomes_;
-  size_t decompressed_left_ = parts_.scratches.limits().decompressed_bytes_max * kDecompressedBatchesMax;
-  size_t appending_ = 0;     // partitions whose batches are in the AppendQueue
+  size_t decompressed_ = 0, recompressed_ = 0;  // bytes
+  std::vector<Permitted> postponed_;           // They belong to the pool while it validates them.
+  size_t appending_ = 0;     // partitions whose batches are in the AppendQueue, and one for all of postponed_
   size_t waiting_ = 0;       // partitions that are not committed yet
   Duration appending_time_;
   bool is_dropped_ = false;  // the call is kept only until its batches are appended
   bool running_ = true;      // until every batch was appended or refused
   bool watched_ = false;
+  bool has_postponed_ = false;
   Loop::TimerId timer_ = 0;
 };
 
@@ -317,7 +338,7 @@ void Produce::on_verified(const std::vector<size_t>& places, const std::vector<E
     if (error != ErrorCode::NONE) fail(outcomes_[places[i]], error);
   }
   append_all();
-  if (call_ && call_->throttled() == Duration()) call_->allow_next();
+  if (call_ && !has_postponed_ && call_->throttled() == Duration()) call_->allow_next();
 }
 
 void Produce::append_all() {
@@ -325,7 +346,26 @@ void Produce::append_all() {
   for (size_t i = 0; i < outcomes_.size(); ++i) {
     if (outcomes_[i].error == ErrorCode::NONE) append(i, *view);
   }
+  if (!postponed_.empty()) validate_postponed();
   if (appending_ == 0) on_all_appended();
+}
+
+// Later requests of the connection wait, so that its batches keep their order.
+void Produce::validate_postponed() {
+  has_postponed_ = true;
+  ++appending_;
+  call_->hold_next();
+  parts_.heavy.pool->run([self = shared_from_this()]() mutable {
+    Loop& loop = self->loop_;
+    const MonoTime began = loop.now();
+    for (Permitted& each : self->postponed_) each.validation = self->validate(each, SIZE_MAX);
+    loop.post([self = std::move(self), took = loop.now() - began] {
+      self->appending_time_ = self->appending_time_ + took;
+      for (Permitted& each : std::exchange(self->postponed_, {})) self->enqueue(std::move(each));
+      if (self->call_->throttled() == Duration()) self->call_->allow_next();
+      self->end_append();
+    });
+  });
 }
 
 void Produce::on_all_appended() {
@@ -406,20 +446,59 @@ void Produce::append(size_t index, const ClusterView& view) {
   const Result<Partition::AppendPermit> permit = ask_permit(*partition, outcome, first, queue);
   if (permit.code() == kTopicIsMirror) outcome.message = permit.error().message;
   if (!permit) return fail(outcome, permit.code());
+  Permitted permitted{index, partition, *permit};
+  if (validate_on_loop(permitted)) return enqueue(std::move(permitted));
+  postponed_.push_back(std::move(permitted));
+}
 
+Validation Produce::validate(const Permitted& permitted, size_t decompressed_max) {
   // The frame is ours to change: offsets are patched in place.
+  const Bytes records = *outcomes_[permitted.index].records;
   const MutableBytes writable(const_cast<uint8_t*>(records.data()), records.size());
   ScratchPool::Loan scratch = parts_.scratches.lend();
   DecompressionLimits limits = parts_.scratches.limits();
-  limits.decompressed_bytes_max = std::min(limits.decompressed_bytes_max, decompressed_left_);
+  const size_t of_request = std::min(decompressed_max, limits.decompressed_bytes_max * kDecompressedBatchesMax);
+  limits.decompressed_bytes_max = std::min(limits.decompressed_bytes_max, of_request - std::min(of_request, decompressed_));
   const uint64_t before = (*scratch).decompressed_bytes();
-  Validation validation =
-      validate_append(writable, partition->name(), append_rules(*permit->config, RecordAuthor::client), AppendOrigin::CLIENT, loop_.wall_now(), limits, *scratch);
-  decompressed_left_ -= std::min<uint64_t>(decompressed_left_, (*scratch).decompressed_bytes() - before);
+  Validation validation = validate_append(writable, permitted.partition->name(), append_rules(*permitted.permit.config, RecordAuthor::client),
+                                          AppendOrigin::CLIENT, loop_.wall_now(), limits, *scratch);
+  decompressed_ += (*scratch).decompressed_bytes() - before;
+  return validation;
+}
+
+bool Produce::validate_on_loop(Permitted& permitted) {
+  const Bytes records = *outcomes_[permitted.index].records;
+  const bool may_leave = parts_.heavy.pool != nullptr;
+  if (may_leave) {
+    if (!postponed_.empty()) return false;
+    const std::optional<BatchView> first = BatchCursor(records).next();
+    const std::optional<CompressionCodec> wanted = permitted.permit.config->compression;
+    const bool is_compressed = first && first->is_compressed();
+    // How much a compressed batch holds is not known yet, so a ratio of 8 is assumed.
+    const size_t plain_bytes = records.size() * (is_compressed ? 8 : 1);
+    if (first && wanted && wanted != CompressionCodec::NONE && wanted != first->codec()) recompressed_ += plain_bytes;
+    if (recompressed_ > kCompressedOnLoopMax || (is_compressed && decompressed_ + plain_bytes > kDecompressedOnLoopMax)) return false;
+  }
+  const size_t before = decompressed_;
+  const bool will_recompress = recompressed_ > 0;
+  permitted.validation = validate(permitted, !may_leave ? SIZE_MAX : will_recompress ? kCompressedOnLoopMax : kDecompressedOnLoopMax);
+  const auto* refused = std::get_if<AppendRefused>(&*permitted.validation);
+  if (!may_leave || refused == nullptr || refused->code != ErrorCode::MESSAGE_TOO_LARGE) return true;
+  decompressed_ = before;
+  return false;
+}
+
+void Produce::enqueue(Permitted permitted) {
+  const size_t index = permitted.index;
+  Outcome& outcome = outcomes_[index];
+  const int16_t acks = request().acks;
+  const std::optional<BatchView> first = BatchCursor(*outcome.records).next();
+  const Partition::AppendPermit& permit = permitted.permit;
+  Validation& validation = *permitted.validation;
   if (auto* refused = std::get_if<AppendRefused>(&validation)) {
     if (refused->message_in_response) outcome.message = std::move(refused->message);
     outcome.record_errors = std::move(refused->record_errors);
-    return fail_at(outcome, refused->code, permit->log_start);
+    return fail_at(outcome, refused->code, permit.log_start);
   }
   BatchToAppend batch = std::get<BatchToAppend>(std::move(validation));
   if (batch.is_empty()) return;
@@ -444,11 +523,11 @@ void Produce::append(size_t index, const ClusterView& view) {
     terms.ack_when = Partition::AckWhen::synced;
   else if (acks == kAcksAll)
     terms.give_up = loop_.now() + Duration::millis(std::max(0, request().timeout_ms));
-  outcome.permitted_at = permit->log_start;
+  outcome.permitted_at = permit.log_start;
   if (first && first->has_producer_id()) outcome.guard.sender = sender_of(*call_);
   ++appending_;
-  Partition::Append append{std::move(batch), permit->leader_epoch, AppendOrigin::CLIENT, std::move(committed), terms, outcome.guard};
-  queue.add(partition, std::move(append), shared_from_this(), index);
+  Partition::Append append{std::move(batch), permit.leader_epoch, AppendOrigin::CLIENT, std::move(committed), terms, outcome.guard};
+  AppendQueue::in(call_->append_queue(), loop_).add(std::move(permitted.partition), std::move(append), shared_from_this(), index);
 }
 
 void Produce::on_appended(size_t index, const Partition::Append& append, Duration took) {
@@ -564,8 +643,8 @@ void Produce::send(ProduceResponse& response) {
 }
 
 void handle(CallPtr call, Decoded<ProduceRequest> decoded, ReplicaTable& replicas, ViewHolder& view, Traffic& traffic, ScratchPool& scratches,
-            TransactionVerifier& verifier, ProducerConnections& connections, Access& access) {
-  const Parts parts{replicas, view, traffic, scratches, verifier, connections, std::move(access)};
+            TransactionVerifier& verifier, ProducerConnections& connections, const HeavyWork& heavy, Access& access) {
+  const Parts parts{replicas, view, traffic, scratches, verifier, connections, heavy, std::move(access)};
   std::make_shared<Produce>(parts, std::move(call), std::move(decoded))->run();
 }
 

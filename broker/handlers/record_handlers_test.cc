@@ -251,6 +251,32 @@ TEST_F(RecordHandlersTest, B26TheBatchesOfARequestAreBoundedTogether) {
   EXPECT_EQ(told[5].error_code, ErrorCode::MESSAGE_TOO_LARGE);
 }
 
+TEST_F(RecordHandlersTest, ALargeCompressedBatchIsValidatedOffTheLoop) {
+  struct HeldPool final : Pool {
+    void run(Task work) override { tasks.push_back(std::move(work)); }
+    std::vector<Task> tasks;
+  } pool;
+  broker_->heavy_work.pool = &pool;
+  const auto zeros = [](size_t bytes) {
+    BatchBuilder builder({.compression = {CompressionCodec::ZSTD}});
+    builder.add(1, std::nullopt, Bytes(std::vector<uint8_t>(bytes)));
+    return builder.build();
+  };
+  const std::vector<uint8_t> small = zeros(100'000), large = zeros(20 << 20);
+  EXPECT_EQ(produce("orders", Bytes(small)), ErrorCode::NONE);
+  ASSERT_TRUE(pool.tasks.empty());
+  CallUnderTest call = produce_that_waits(large);
+  const PartitionPtr partition = broker_->replicas->find("orders", PartitionIndex(0));
+  const auto log_end = [&] { return partition->offsets(LeaderEpoch(), true)->log_end; };
+  ASSERT_EQ(pool.tasks.size(), 1u);
+  EXPECT_TRUE(call.outcome().holds_next);
+  EXPECT_EQ(log_end(), Offset(1));
+  std::exchange(pool.tasks.front(), nullptr)();
+  cluster_.loop.run_ready();
+  EXPECT_EQ(log_end(), Offset(2));
+  EXPECT_TRUE(call.outcome().body.has_value());
+}
+
 TEST_F(RecordHandlersTest, B28AFetchOfTooManyPartitionsIsRefused) {
   const std::vector<FetchPartition> many(200'001);
   EXPECT_EQ(fetch({topic("orders", many)}, 0, 13)->response.error_code, ErrorCode::INVALID_REQUEST);

@@ -11,6 +11,7 @@
 #include "broker/metrics/process_metrics.h"
 #include "broker/quota/client_quotas.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/client_loads.h"
 #include "broker/request/refusals.h"
 #include "broker/subsystem/accused_holder.h"
 #include "broker/subsystem/problem_gathering.h"
@@ -221,6 +222,20 @@ void OwnCauses::add_clients(const Question& question, Problems& found) const {
   for (const ClientQuotas::Throttled& each :
        context_.services().get<ClientQuotas>().throttled(context_.loop().now())) {
     const ThrottledClient facts = facts_of(each);
+    if (!question.client || is_meant(*question.client, facts))
+      found.push_back(quokka::explain(facts));
+  }
+  for (const ClientLoad& each :
+       context_.services().get<ClientLoads>().heaviest(context_.loop().now())) {
+    using Work = HeavyClient::Work;
+    const WorkClass kind = each.main_class();
+    const Work work = kind == WorkClass::admin       ? Work::requests
+                      : kind == WorkClass::handshake ? Work::connections
+                                                     : Work::records;
+    const auto& [address, principal, client_id] = each.client;
+    const HeavyClient facts{
+        self_,        address,         principal, client_id, work, std::string(each.admin_api),
+        each.total(), each.connections};
     if (!question.client || is_meant(*question.client, facts))
       found.push_back(quokka::explain(facts));
   }

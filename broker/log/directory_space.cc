@@ -54,6 +54,17 @@ void DirectorySpace::on_failed_write(const Error& error) {
 }
 
 // If the call fails, the next read or write takes the directory offline.
+void DirectorySpace::on_appended(Disk& disk, int64_t bytes) {
+  // While the next level is far away, each loop subtracts its bytes in large steps.
+  constexpr int64_t kStepBytes = 4 << 20, kFarBytes = 4 * kStepBytes * int64_t{kLoopSlots};
+  std::atomic<int64_t>& own = unsubtracted_bytes_.local();
+  if (own.fetch_add(bytes, std::memory_order_relaxed) + bytes < kStepBytes &&
+      unmeasured_bytes_max_.load(std::memory_order_relaxed) > kFarBytes)
+    return;
+  const int64_t step = own.exchange(0, std::memory_order_relaxed);
+  if (unmeasured_bytes_max_.fetch_sub(step, std::memory_order_relaxed) <= step) measure(disk);
+}
+
 void DirectorySpace::measure(Disk& disk) {
   const Result<DiskSpace> measured = disk.space(path_);
   if (!measured) return;

@@ -11,6 +11,7 @@
 #include "broker/disk/disk.h"
 #include "protocol/base/backoff.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/per_loop.h"
 #include "protocol/base/space_level.h"
 
 namespace quokka {
@@ -50,9 +51,7 @@ class DirectorySpace {
   void measure(Disk& disk) EXCLUDES(mutex_);
   // Measures again when appends have used half of the distance to the next level, because a fast
   // producer can write more than the whole reserve between two periodic measurements.
-  void on_appended(Disk& disk, int64_t bytes) EXCLUDES(mutex_) {
-    if (unmeasured_bytes_max_.fetch_sub(bytes, std::memory_order_relaxed) <= bytes) measure(disk);
-  }
+  void on_appended(Disk& disk, int64_t bytes) EXCLUDES(mutex_);
   // Like measure(), and it also tests whether a failed write would succeed now. Only a write can
   // show that, because the free space of the file system does not reflect quotas.
   void probe(Disk& disk) EXCLUDES(mutex_);
@@ -65,6 +64,7 @@ class DirectorySpace {
   std::atomic<SpaceLevel> level_{SpaceLevel::ample};
   std::atomic<uint64_t> changes_{0};
   std::atomic<int64_t> unmeasured_bytes_max_{0};
+  PerLoop<std::atomic<int64_t>> unsubtracted_bytes_;
 
   mutable Mutex mutex_;  // Only the logger's lock is taken under it.
   std::optional<int64_t> configured_reserve_ GUARDED_BY(mutex_);

@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "broker/log/disk_condition.h"
+#include "protocol/base/per_loop.h"
 
 namespace quokka {
 
@@ -26,7 +27,7 @@ class PendingOperations {
   using Operation = std::unique_ptr<std::atomic<int32_t>, End>;
 
   [[nodiscard]] Operation begin() {
-    std::atomic<int32_t>& bucket = buckets_[current_.load(std::memory_order_relaxed)];
+    std::atomic<int32_t>& bucket = buckets_.local()[current_.load(std::memory_order_relaxed)];
     bucket.fetch_add(1, std::memory_order_relaxed);
     return Operation(&bucket);
   }
@@ -35,14 +36,20 @@ class PendingOperations {
   // operation has been in progress. If an older operation has just ended, the number is too low.
   int64_t sample() {
     const size_t other = 1 - current_.load(std::memory_order_relaxed);
-    if (buckets_[other].load(std::memory_order_relaxed) > 0) return ++age_;
+    bool is_pending = false;
+    buckets_.for_each([&](const Buckets& each) {
+      is_pending |= each[other].load(std::memory_order_relaxed) > 0;
+    });
+    if (is_pending) return ++age_;
     current_.store(other, std::memory_order_relaxed);
     age_ = 0;
     return 0;
   }
 
  private:
-  std::array<std::atomic<int32_t>, 2> buckets_{};
+  using Buckets = std::array<std::atomic<int32_t>, 2>;
+
+  PerLoop<Buckets> buckets_;
   std::atomic<size_t> current_{0};
   int64_t age_ = 0;
 };

@@ -7,13 +7,14 @@
 #include "broker/log/producer_batches.h"
 #include "broker/producer/producer_snapshot.h"
 #include "protocol/base/guard.h"
+#include "protocol/base/per_loop.h"
 #include "protocol/records/producer_era.h"
 
 namespace quokka {
 
 Log::Log(Disk& disk, Opening opening)
     : jitter_draw_(opening.jitter_draw),
-      config_(std::move(opening.config)),
+      config_(with_own_count(std::move(opening.config))),
       files_(disk, std::move(opening.partition), std::move(opening.health),
              std::make_shared<LogPlace>(std::move(opening.directory), std::move(opening.open_segments)), opening.is_elsewhere),
       producers_({config_->producers_max, config_->producer_id_expiration_ms}) {
@@ -31,7 +32,7 @@ void Log::set_config(LogConfigPtr config) {
     offsets_.on_deleted_below(local_.start_offset());
     set_high_watermark(high_watermark());  // a checkpointed one may be below the new start
   }
-  config_ = std::move(config);
+  config_ = with_own_count(std::move(config));
   producers_.set_limits({config_->producers_max, config_->producer_id_expiration_ms});
 }
 

@@ -12,6 +12,7 @@
 #include "broker/log/replica_records.h"
 #include "protocol/base/log_integrity.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/per_loop.h"
 #include "protocol/base/time.h"
 
 namespace quokka {
@@ -39,7 +40,7 @@ class PartitionLog {
   explicit PartitionLog(std::shared_ptr<Log> opened)
       : partition(opened->files().partition()),
         log(std::move(opened)),
-        health_(log->files().health()) {
+        health_(with_own_count(log->files().health())) {
     log->attach(mutex, may_need_flush);
   }
 
@@ -95,7 +96,7 @@ class PartitionLog {
   std::shared_ptr<Log> replace_log(std::shared_ptr<Log> by) REQUIRES(*mutex) {
     MutexLock lock(health_mutex_);
     health_->on_high_watermark_change();
-    health_ = by->files().health();
+    health_ = with_own_count(by->files().health());
     health_->on_high_watermark_change();
     by->attach(mutex, may_need_flush);
     return std::exchange(log, std::move(by));

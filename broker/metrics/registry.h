@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "protocol/base/mutex.h"
+#include "protocol/base/per_loop.h"
 #include "protocol/base/time.h"
 
 namespace quokka {
@@ -26,13 +27,17 @@ using Labels = std::vector<std::pair<std::string, std::string>>;
 // Any thread. A count and its rate over 1, 5 and 15 minutes, as Kafka's meters (exponentially weighted, updated every 5 s by Registry::tick).
 class Meter {
  public:
-  void mark(uint64_t events = 1) { count_.fetch_add(events, std::memory_order_relaxed); }
-  uint64_t count() const { return count_.load(std::memory_order_relaxed); }
+  void mark(uint64_t events = 1) { counts_.local().fetch_add(events, std::memory_order_relaxed); }
+  uint64_t count() const {
+    uint64_t sum = 0;
+    counts_.for_each([&sum](const std::atomic<uint64_t>& each) { sum += each.load(std::memory_order_relaxed); });
+    return sum;
+  }
   double one_minute_rate() const { return rates_[0].load(std::memory_order_relaxed); }
 
  private:
   friend class Registry;
-  std::atomic<uint64_t> count_{0};
+  PerLoop<std::atomic<uint64_t>> counts_;
   // Registry::tick only.
   uint64_t ticked_count_ = 0;
   bool ticked_ = false;

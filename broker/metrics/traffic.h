@@ -10,13 +10,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "broker/metrics/history.h"
 #include "broker/metrics/registry.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/per_loop.h"
 
 namespace quokka {
 
@@ -143,10 +143,10 @@ class Traffic {
       removed.mapped()->is_forgotten = true;
       ++removals_begun_;
     }
-    for (Cache& cache : caches_) {
+    caches_.for_each([&topic](Cache& cache) {
       MutexLock lock(cache.mutex);
       cache.topics.erase(topic);
-    }
+    });
     for (const auto& [name, member] : kMeters) registry_.remove_series(kFamily, name, {{"topic", topic}});
     MutexLock lock(mutex_);
     ++removals_ended_;
@@ -164,8 +164,8 @@ class Traffic {
                                                                                          {"FailedFetchRequestsPerSec", &Meters::failed_fetch},
                                                                                          {"BytesRejectedPerSec", &Meters::bytes_rejected}};
 
-  // The topics that some threads have used. Each thread keeps to one cache, so that event loops rarely share a lock.
-  struct alignas(64) Cache {
+  // The topics that one loop has used.
+  struct Cache {
     Mutex mutex;
     std::map<std::string, TopicPtr, std::less<>> topics GUARDED_BY(mutex);
   };
@@ -174,7 +174,7 @@ class Traffic {
   template <class F>
   void mark(std::string_view topic, F f) EXCLUDES(mutex_) {
     f(all_);
-    Cache& cache = caches_[std::hash<std::thread::id>()(std::this_thread::get_id()) % caches_.size()];
+    Cache& cache = caches_.local();
     {
       MutexLock lock(cache.mutex);
       if (const auto found = cache.topics.find(topic); found != cache.topics.end()) return f(*found->second);
@@ -186,7 +186,7 @@ class Traffic {
   }
 
   Registry& registry_;
-  std::vector<Cache> caches_{61};
+  PerLoop<Cache> caches_;
   const Meters all_;
   Meter& produce_conversions_;
   Meter& fetch_conversions_;

@@ -57,6 +57,7 @@ void Connection::close(const std::string& why) {
   auto self = shared_from_this();
   lane_.server.connections->on_closed(peer_->listener, software_, lane_.loop.now());
   transport_->close();
+  turns_.cancel();
   tell_parked(Departure::closed);
   slots_.clear();
   frame_ = FrameBuffer();
@@ -81,12 +82,14 @@ void Connection::drop_waiting() {
   slots_.resize(order_.size());
 }
 
-const Exchange* Connection::waits_for_admission() const {
-  if (lane_.admitted == nullptr) return nullptr;
+const Exchange* Connection::first_waiting() const {
   const std::optional<RequestOrder::Place> next = order_.first_waiting();
-  if (!next) return nullptr;
-  const Exchange& exchange = *slots_[*next - order_.first()].exchange;
-  return exchange.refused.empty() && !lane_.admitted->contains(exchange.head.api_key) ? &exchange : nullptr;
+  return next ? slots_[*next - order_.first()].exchange.get() : nullptr;
+}
+
+const Exchange* Connection::waits_for_admission() const {
+  const Exchange* const next = lane_.admitted == nullptr ? nullptr : first_waiting();
+  return next != nullptr && next->refused.empty() && !lane_.admitted->contains(next->head.api_key) ? next : nullptr;
 }
 
 void Connection::check_deadlines(MonoTime now) {
@@ -98,10 +101,11 @@ void Connection::check_deadlines(MonoTime now) {
     return;
   }
   if (!is_client_known() && now - accepted_at_ > settings.authentication_max) return close("the client did not authenticate in time");
+  if (peer_->is_screened && now - accepted_at_ > settings.screening_max) return close("it was accepted beyond a limit, and is not a broker's");
   if (is_muted_ && order_.size() == 0 && writer_.empty() && transport_->peer_has_closed()) return close("the client left while it was throttled");
   if (size_filled_ > 0) {
     // The peer's time does not run while this connection does not read.
-    if (!may_read() || read_wait_ == ReadWait::budget) {
+    if (!may_read() || read_wait_ == ReadWait::budget || is_readable_) {
       frame_begun_ = last_read_ = now;
     } else {
       auto filled = static_cast<int64_t>(frame_.filled());
@@ -152,13 +156,16 @@ void Connection::wait_for_bytes() {
 }
 
 void Connection::on_readable() {
+  is_readable_ = true;
+  request_turn();
+}
+
+void Connection::read_turn() {
   read_wait_ = ReadWait::none;
-  if (state_.is_closed()) return;
   if (state_.is_lingering()) return discard_readable();
   size_t budget = kReadTurnBytes;
   while (left_over_.empty() && may_read() && read_once(budget)) {
   }
-  pump();
 }
 
 // How much may be read beyond the frame that is arriving. 0 while requests take all the memory that they may (RequestBudget).
@@ -176,7 +183,7 @@ void Connection::take_lease(Bytes next) {
   if (lease_) return;
   Bytes first = frame_.filled() > 0 ? Bytes(frame_.bytes()) : next;
   bool is_produce = first.size() < 2 || load_be<int16_t>(first.data()) == kProduceKey;
-  lease_ = RequestBudget::Lease(lane_.server.budget, is_produce);
+  lease_ = RequestBudget::Lease(lane_.budget, is_produce);
 }
 
 bool Connection::grow_frame() {
@@ -184,7 +191,7 @@ bool Connection::grow_frame() {
   take_lease({});
   auto wake = [weak = weak_from_this(), loop = &lane_.loop] {
     loop->post([weak] {
-      if (auto self = weak.lock()) self->on_budget();
+      if (auto self = weak.lock()) self->on_readable();
     });
   };
   if (!lane_.server.budget->take(lease_, static_cast<int64_t>(by), wake)) {
@@ -199,15 +206,10 @@ bool Connection::grow_frame() {
 void Connection::wait_for_budget() {
   const bool waits = lane_.server.budget->wait([weak = weak_from_this(), loop = &lane_.loop] {
     loop->post([weak] {
-      if (auto self = weak.lock()) self->on_budget();
+      if (auto self = weak.lock()) self->on_readable();
     });
   });
   if (waits) read_wait_ = ReadWait::budget;
-}
-
-void Connection::on_budget() {
-  read_wait_ = ReadWait::none;
-  if (state_.sends_answers()) on_readable();
 }
 
 // True if there may be more to read at once.
@@ -384,6 +386,24 @@ void Connection::discard_readable() {
 
 // --- Requests and answers
 
+void Connection::request_turn() {
+  if (state_.is_closed()) return;
+  wants_turn_ = true;
+  const Exchange* const next = first_waiting();
+  turns_.request(next != nullptr ? std::optional(static_cast<ApiKey>(next->head.api_key)) : std::nullopt, [weak = weak_from_this()] {
+    if (const auto self = weak.lock(); self && !self->state_.is_closed()) self->take_turn();
+  });
+}
+
+void Connection::take_turn() {
+  turns_.begin();
+  if (std::exchange(is_readable_, false)) read_turn();
+  wants_turn_ = false;
+  pump();
+  turns_.end();
+  if (wants_turn_) request_turn();
+}
+
 void Connection::pump() {
   if (state_.is_lingering()) return wait_for_bytes();
   if (pumping_ || state_.is_closed()) return;
@@ -401,25 +421,20 @@ void Connection::pump() {
   wait_for_bytes();
 }
 
-void Connection::pump_later() {
-  if (pumping_ || pump_posted_) return;
-  pump_posted_ = true;
-  lane_.loop.post([weak = weak_from_this()] {
-    if (auto self = weak.lock()) {
-      self->pump_posted_ = false;
-      self->pump();
-    }
-  });
-}
-
 // True if requests wait because there is no memory for their answers.
 bool Connection::hand_over_waiting() {
   while (state_.serves_requests() && !is_muted_ && !has_closing_outcome_) {
     if (guard_on("H69 b") && !has_room()) return true;
     if (waits_for_admission() != nullptr) return false;
-    std::optional<RequestOrder::Place> place = order_.next_delivery();
-    if (!place) return false;
-    Slot& slot = slots_[*place - order_.first()];
+    if (!order_.can_deliver()) return false;
+    Exchange& next = *slots_[*order_.first_waiting() - order_.first()].exchange;
+    const MonoTime now = lane_.loop.now();
+    if (!turns_.may_begin(static_cast<ApiKey>(next.head.api_key), now)) {
+      request_turn();
+      return false;
+    }
+    next.times.delivered = now;
+    Slot& slot = slots_[*order_.next_delivery() - order_.first()];
     slot.handed_over = slot.exchange;
     hand_over(std::move(slot.exchange));
     depart();
@@ -428,7 +443,6 @@ bool Connection::hand_over_waiting() {
 }
 
 void Connection::hand_over(std::shared_ptr<Exchange> exchange) {
-  exchange->times.delivered = lane_.loop.now();
   if (!exchange->refused.empty()) {
     std::string why = exchange->refused;
     return finish(std::move(exchange), {Outcome::Kind::close, {}, std::move(why)});
@@ -440,6 +454,7 @@ void Connection::hand_over(std::shared_ptr<Exchange> exchange) {
   CallPtr call = std::make_unique<ConnectionCall>(exchange);
   if (authentication_) authentication_->take(call, lane_.server.pool);
   if (call) lane_.server.handler.on_call(std::move(call));
+  turns_.on_begun(static_cast<ApiKey>(exchange->head.api_key), exchange->head.client_id, exchange->follower || exchange->is_inter_broker);
   if (exchange->times.handled == MonoTime()) exchange->times.handled = lane_.loop.now();
 }
 
@@ -450,7 +465,7 @@ void Connection::on_hold(const Exchange& exchange) {
 void Connection::on_allow(const Exchange& exchange) {
   if (!state_.sends_answers()) return;
   order_.on_allow(exchange.place);
-  pump_later();
+  if (!pumping_) request_turn();
 }
 
 void Exchange::tell(std::shared_ptr<Exchange> exchange, Departure departure) {
@@ -479,7 +494,7 @@ void Connection::on_outcome(std::shared_ptr<Exchange> exchange, Outcome outcome)
   if (!state_.sends_answers()) return;
   finish(std::move(exchange), std::move(outcome));
   // Not inline: who answers may be in the middle of another connection's request, and answers that come together leave together.
-  pump_later();
+  if (!pumping_) request_turn();
 }
 
 void Connection::finish(std::shared_ptr<Exchange> exchange, Outcome outcome) {
@@ -541,7 +556,7 @@ void Connection::send() {
   auto again = [weak = weak_from_this()] {
     if (auto self = weak.lock()) {
       self->writing_ = false;
-      self->pump();
+      self->request_turn();
     }
   };
   switch (turn) {
@@ -570,7 +585,7 @@ void Connection::begin_cold_read() {
       self->writer_.on_cold_read();
       self->last_active_ = self->lane_.loop.now();
       self->writing_ = false;
-      self->pump();
+      self->request_turn();
     });
   });
   if (accepted) return;
@@ -610,7 +625,7 @@ void Connection::mute(Duration duration) {
     if (!self || !self->is_muted_ || self->lane_.loop.now() < self->muted_until_) return;
     self->is_muted_ = false;
     self->last_active_ = self->lane_.loop.now();
-    self->pump();
+    self->request_turn();
   });
 }
 

@@ -12,6 +12,7 @@
 
 #include "broker/net/connection_limits.h"
 #include "broker/net/connection_state.h"
+#include "broker/net/connection_turns.h"
 #include "broker/net/foreign_protocol.h"
 #include "broker/net/frame_buffer.h"
 #include "broker/net/lane.h"
@@ -38,6 +39,7 @@ struct Exchange {
   RequestOrder::Place place = 0;
   RequestTimes times;
   bool follower = false;
+  bool is_inter_broker = false;
   Duration throttle;                       // how long the connection is muted once this is answered
   Function<void(Departure)> on_departure;  // tells a handler that still waits that the client has left
   std::string refused;                     // not empty: no handler gets it, and the connection closes for this reason when its turn comes
@@ -79,13 +81,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Answers the requests that have arrived, then closes. Requests that wait for admission (Lane::admitted) are dropped.
   void drain();
   // Requests of all APIs are admitted from now on.
-  void on_admission() { pump(); }
+  void on_admission() { request_turn(); }
   void close(const std::string& why);
   // Closes the connection if it exceeds one of its time limits.
   void check_deadlines(MonoTime now);
 
   // --- Called by ConnectionCall.
   void on_outcome(std::shared_ptr<Exchange> exchange, Outcome outcome);
+  void on_work_done(Duration took) { turns_.charge(took); }
   void on_hold(const Exchange& exchange);
   void on_allow(const Exchange& exchange);
   void on_parked(const std::shared_ptr<Exchange>& exchange);
@@ -109,20 +112,20 @@ class Connection : public std::enable_shared_from_this<Connection> {
   };
 
   // --- Reading
-  bool is_client_known() const { return transport_->is_ready() && (!authentication_ || authentication_->is_complete()); }
+  bool is_client_known() const { return transport_->is_ready() && !peer_->is_screened && (!authentication_ || authentication_->is_complete()); }
   bool may_read() const;
   bool in_frame() const { return size_filled_ == size_bytes_.size(); }
   // The next request if it waits until its API is admitted (Server::start), else nullptr.
   const Exchange* waits_for_admission() const;
   void drop_waiting();
   void wait_for_bytes();
-  void on_readable();
+  void read_turn();
   bool read_once(size_t& budget);
   size_t scratch_allowed();
   void take_lease(Bytes next);
   bool grow_frame();
   void wait_for_budget();
-  void on_budget();
+  void on_readable();  // The socket has bytes, or the request budget has room.
   bool consume_left_over();
   void consume(Bytes bytes);
   void begin_frame();
@@ -135,10 +138,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void discard_readable();
 
   // --- Requests and answers
-  // Does everything that is possible now: passes requests on, sends answers, and reads further.
+  // All work waits for a turn (TurnQueue). Responses that become ready meanwhile leave together.
+  void request_turn();
+  void take_turn();
+  // Passes requests on as far as the turn allows, sends responses, and waits for further bytes.
   void pump();
-  // Soon, so that answers which are ready at the same time leave together.
-  void pump_later();
+  const Exchange* first_waiting() const;
   bool hand_over_waiting();
   void hand_over(std::shared_ptr<Exchange> exchange);
   void tell_parked(Departure departure);
@@ -166,6 +171,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<void> login_place_;
   ClientSoftware software_;  // under which ConnectionMetrics counts this connection
 
+  ConnectionTurns turns_{lane_.loop, lane_.accounts, *peer_};
+  bool is_readable_ = false;  // The next turn reads.
+  bool wants_turn_ = false;   // The current turn has left work for another one.
+
   ConnectionState state_;
   std::string close_reason_;                // while state_.is_closing()
   std::optional<MonoTime> peer_closed_at_;  // the peer sends no more since then; it may still read answers
@@ -190,7 +199,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::deque<Slot> slots_;    // by place - order_.first()
   size_t request_bytes_ = 0;  // capacity of all frames that are held
   bool pumping_ = false;      // pump() is running
-  bool pump_posted_ = false;
   bool has_parked_follower_ = false;  // the latest request is a follower's fetch that had to wait
   bool has_closing_outcome_ = false;  // a request closes the connection once those before it are answered, so no later one may begin
 

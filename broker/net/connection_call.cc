@@ -22,6 +22,12 @@ void ConnectionCall::settle(Outcome outcome) {
   });
 }
 
+void ConnectionCall::on_work_done(Duration took) {
+  exchange_->times.handled = exchange_->loop->now();
+  if (auto connection = exchange_->connection.lock()) connection->on_work_done(took);
+  Call::on_work_done(took);
+}
+
 void ConnectionCall::hold_next() {
   if (auto connection = exchange_->connection.lock()) connection->on_hold(*exchange_);
 }

@@ -36,10 +36,7 @@ class ConnectionCall final : public Call {
   std::shared_ptr<FetchMemory>& fetch_memory() override { return exchange_->context->fetch_memory; }
   std::weak_ptr<const void> connection() override { return exchange_->context; }
   Task connection_closer() override;
-  void on_work_done(Duration took) override {
-    exchange_->times.handled = exchange_->loop->now();
-    Call::on_work_done(took);
-  }
+  void on_work_done(Duration took) override;
   void hold_next() override;
   void allow_next() override;
   void on_departure(Function<void(Departure)> told) override;
@@ -51,6 +48,7 @@ class ConnectionCall final : public Call {
     exchange_->follower = true;
     exchange_->throttle = {};
   }
+  void count_as_inter_broker() override { exchange_->is_inter_broker = true; }
 
  private:
   void settle(Outcome outcome);

@@ -12,7 +12,9 @@
 
 #include "broker/net/loop_threads.h"
 #include "broker/net/machine_share.h"
+#include "broker/net/turn_queue.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/per_loop.h"
 #include "protocol/base/timer_queue.h"
 
 namespace quokka {
@@ -25,15 +27,19 @@ MonoTime steady_now() {
   return {std::chrono::duration_cast<std::chrono::microseconds>(since).count()};
 }
 
-// A turn takes in further network events for at most this long before it runs tasks and disk work.
+// The loop takes in network events, and then runs turns, for about this long each before it runs tasks and disk work.
 constexpr Duration kPollingMax = Duration::micros(100);
-// A task that ends a request posts another that sends the response. Both run in the same turn.
+// A task that ends a request asks for a turn that sends the response. Both run before the loop polls again.
 constexpr int kTaskRoundsMax = 3;
 
 }  // namespace
 
 struct EventLoop::Core {
-  explicit Core(std::string name) : threads(std::move(name), [this] { run(); }) {}
+  Core(std::string name, size_t slot)
+      : threads(std::move(name), [this, slot] {
+          loop_slot = slot;
+          run();
+        }) {}
 
   // Tasks and disk work run outside of Asio, so that another thread can take over in between.
   void run() {
@@ -43,19 +49,32 @@ struct EventLoop::Core {
       if (waits) io.run_one();
       // A loop that has slept is not busy, so it saves the system call that would find nothing more.
       if (const MonoTime now = steady_now(); !waits || now - before < kPollingMax) {
-        while (io.poll_one() > 0 && steady_now() - now < kPollingMax) {
+        // Most events only ask for a turn. Thousands of them must not need a long turn each to get into the queue.
+        const Duration polling_max = std::max(kPollingMax, turns_took);
+        while (io.poll_one() > 0 && steady_now() - now < polling_max) {
         }
       }
+      turns_took = {};
+      run_turns();
       run_posted();
       if (!threads.perform()) return;
-      for (int round = 1; round < kTaskRoundsMax && run_posted(); ++round) {
-      }
+      for (int round = 1; round < kTaskRoundsMax && run_posted(); ++round) run_turns();
+    }
+  }
+
+  void run_turns() {
+    if (turns.empty()) return;
+    for (MonoTime began = steady_now(); !stopped && !turns.empty() && turns_took < kPollingMax;) {
+      turns.take()();
+      const MonoTime ended = steady_now();
+      turns.on_ended(ended - began);
+      turns_took = turns_took + (ended - std::exchange(began, ended));
     }
   }
 
   // False if there is something to do already.
   bool begin_waiting() {
-    if (threads.has_work()) return false;
+    if (threads.has_work() || !turns.empty()) return false;
     MutexLock lock(mutex);
     is_waiting = posted.empty();
     return is_waiting;
@@ -100,11 +119,13 @@ struct EventLoop::Core {
 
   // The loop's own thread.
   std::vector<Task> running;
+  TurnQueue turns;
+  Duration turns_took;  // since the loop has polled
   asio::steady_timer timer{io};
   TimerQueue timers;
 };
 
-EventLoop::EventLoop(std::string name) : core_(std::make_unique<Core>(std::move(name))) {}
+EventLoop::EventLoop(std::string name, size_t slot) : core_(std::make_unique<Core>(std::move(name), slot)) {}
 
 EventLoop::~EventLoop() {
   stop();
@@ -131,6 +152,7 @@ void EventLoop::discard() {
   }
   posted.clear();
   core_->running.clear();
+  core_->turns = {};
   core_->threads.discard();
   core_->timers.clear();
 }
@@ -148,6 +170,12 @@ void EventLoop::post(Task task) {
 }
 
 void EventLoop::run_disk_work(const void* disk, Task work) { core_->threads.add(disk, std::move(work)); }
+
+void EventLoop::post_behind_requests(Task task) {
+  post([this, task = std::move(task)]() mutable { core_->turns.add_last(WorkClass::handshake, std::move(task)); });
+}
+
+TurnQueue& EventLoop::turns() { return core_->turns; }
 
 bool EventLoop::in_loop() const { return core_->threads.is_loop_thread(); }
 
@@ -182,7 +210,7 @@ size_t EventLoops::grow(int count) {
   const auto wanted = static_cast<size_t>(std::clamp(count, 1, usable_cores()));
   MutexLock lock(mutex_);
   while (loops_.size() < wanted && state_ != State::stopped) {
-    loops_.push_back(std::make_unique<EventLoop>(name_ + "-" + std::to_string(loops_.size())));
+    loops_.push_back(std::make_unique<EventLoop>(name_ + "-" + std::to_string(loops_.size()), 1 + loops_.size() % kLoopSlots));
     if (state_ == State::running) loops_.back()->start();
   }
   return std::min(wanted, loops_.size());

@@ -16,12 +16,15 @@ class io_context;
 
 namespace quokka {
 
+class TurnQueue;
+
 // One io_context run by one thread at a time (LoopThreads). Posts are batched: a burst from another thread wakes the loop once. Timers are a heap over one timer
 // of the kernel, so that ten thousand of them cost memory only.
 class EventLoop final : public Loop {
  public:
   // `name` is shown by ps and top (15 characters). The thread starts with start(); what is posted before runs then.
-  explicit EventLoop(std::string name);
+  // `slot` is the loop_slot of its threads.
+  explicit EventLoop(std::string name, size_t slot = 0);
   // Stops, then destroys what has not run.
   ~EventLoop() override;
   EventLoop(const EventLoop&) = delete;
@@ -35,6 +38,7 @@ class EventLoop final : public Loop {
 
   void post(Task task) override;
   void run_disk_work(const void* disk, Task work) override;
+  void post_behind_requests(Task task) override;
   bool in_loop() const override;
   MonoTime now() const override;
   WallTime wall_now() const override;
@@ -43,6 +47,8 @@ class EventLoop final : public Loop {
 
   // For sockets of this loop.
   boost::asio::io_context& io_context();
+  // The loop's own thread only. Timers, posted tasks and the handlers of sockets run between the turns, so they never wait for more than one.
+  TurnQueue& turns();
 
  private:
   struct Core;

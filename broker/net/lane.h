@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/net/client_accounts.h"
 #include "broker/net/connection_metrics.h"
 #include "broker/net/event_loop.h"
 #include "broker/net/idle_share.h"
@@ -33,6 +34,7 @@ struct ServerContext {
   Registry& metrics;
   std::shared_ptr<RequestBudget> budget;
   Refusals* refusals = nullptr;  // of Server::Ports
+  ClientLoads* loads = nullptr;  // the same
   std::shared_ptr<ConnectionMetrics> connections = std::make_shared<ConnectionMetrics>();
 
   void note_refusal(Refusal refusal) const {
@@ -63,8 +65,10 @@ class Lane {
 
   EventLoop& loop;
   const ServerContext& server;
+  const std::shared_ptr<RequestBudget> budget = with_own_count(server.budget);  // for leases
   RequestMeters meters;
   ResponseMeters response_meters;
+  ClientAccounts accounts;
   // Any thread. Measured about once a second.
   std::atomic<size_t> requests_waiting{0};   // arrived, but no handler has them yet
   std::atomic<size_t> responses_waiting{0};  // not sent completely

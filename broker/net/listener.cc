@@ -12,6 +12,7 @@
 #include "broker/net/advertised_address.h"
 #include "broker/net/connection.h"
 #include "broker/net/listening_sockets.h"
+#include "broker/net/turn_queue.h"
 #include "broker/request/authentication.h"
 #include "protocol/base/log.h"
 #include "protocol/security/current_tls.h"
@@ -21,7 +22,7 @@ namespace {
 
 using boost::asio::ip::tcp;
 
-constexpr int kAcceptsMax = 64;  // connections accepted before the loop runs other tasks
+constexpr int64_t kScreenedMax = 256;
 constexpr Duration kRetry = Duration::millis(50);
 constexpr size_t kClosingLaterMax = 1000;  // connections of addresses that make them too fast
 constexpr Duration kRefusalsLogged = Duration::seconds(60);
@@ -72,7 +73,8 @@ Listener::Listener(ListenerSettings settings, const ServerSettings& server, std:
       lanes_(std::move(lanes)),
       home_(home),
       limits_(std::move(limits)),
-      logins_(std::move(logins)) {}
+      logins_(std::move(logins)),
+      screened_(std::make_shared<PendingLogins>(std::clamp<int64_t>(server.open_files_max / 16, 1, kScreenedMax), server.screening_min)) {}
 
 Listener::~Listener() = default;
 
@@ -130,13 +132,13 @@ void Listener::wait(Socket& socket) {
     if (error)
       self->try_again_later(socket, kRetry);
     else
-      self->accept_some(socket);
+      self->accept_in_turn(socket);
   });
 }
 
 void Listener::try_again_later(Socket& socket, Duration pause) {
   home_.loop.call_after(pause, [weak = weak_from_this(), &socket] {
-    if (auto self = weak.lock(); self && !self->stopped_) self->accept_some(socket);
+    if (auto self = weak.lock(); self && !self->stopped_) self->accept_in_turn(socket);
   });
 }
 
@@ -164,17 +166,37 @@ bool Listener::make_room() const {
   return closed.has_value();
 }
 
+// True once max.connections has kept new connections waiting for so long that a broker among them must get its chance.
+bool Listener::has_waited_for_room() {
+  if (!is_shared_with_brokers() || logins_->is_full(settings_.name)) return false;
+  if (!full_since_) full_since_ = home_.loop.now();
+  return home_.loop.now() - *full_since_ >= server_.screening_delay;
+}
+
+void Listener::accept_in_turn(Socket& socket) {
+  const WorkClass kind = limits_->is_protected(settings_.name) ? WorkClass::admin : WorkClass::handshake;
+  home_.loop.turns().add(kind, ConnectionTurns::kTurnMax, [weak = weak_from_this(), &socket] {
+    if (auto self = weak.lock(); self && !self->stopped_) self->accept_some(socket);
+  });
+}
+
 void Listener::accept_some(Socket& socket) {
-  for (int i = 0; i < kAcceptsMax; ++i) {
+  const MonoTime began = home_.loop.now();
+  do {
     // Those that wait in the backlog are not refused: they get their turn later.
-    if (!has_room()) {
+    bool is_screened = false;
+    const bool is_full = !has_room();
+    if (!is_full) full_since_.reset();
+    if (is_full || screened_->is_full(settings_.name)) {
       pollfd waiting{socket.acceptor.native_handle(), POLLIN, 0};
       if (::poll(&waiting, 1, 0) == 0) return wait(socket);
-      if (!make_room()) return pause_for_limit(socket, kRetry);
+      if (screened_->is_full(settings_.name) && !screened_->close_oldest(settings_.name, home_.loop.now())) return pause_for_limit(socket, kRetry);
+      is_screened = is_full && !make_room();
+      if (is_screened && !has_waited_for_room()) return pause_for_limit(socket, kRetry);
     }
     if (accepts_again_at_ > MonoTime())
       if (const Duration pause = accepts_again_at_ - home_.loop.now(); pause > Duration()) return pause_for_limit(socket, pause);
-    const int failed = accept_one(socket);
+    const int failed = accept_one(socket, is_screened);
     if (failed == 0) continue;
     switch (judge_accept(failed)) {
       case AcceptFailure::none_waits:
@@ -185,7 +207,7 @@ void Listener::accept_some(Socket& socket) {
         log_error_every(Duration::seconds(10), "Listener {} cannot accept connections: {}", settings_.name, explain_accept(failed));
         return try_again_later(socket, kRetry);
     }
-  }
+  } while (home_.loop.now() - began < ConnectionTurns::kTurnMax);
   wait(socket);
 }
 
@@ -199,11 +221,11 @@ void Listener::warn_of_redirect(int fd, const std::string& client) {
 
 // The kernel gives the lowest free descriptor: its number tells how many are taken at least, by whomever. A new segment, checkpoint or connection to
 // another broker must still find one when clients have taken their share.
-bool Listener::is_beyond_share(int fd) const {
+bool Listener::is_beyond_share(int fd, bool may_be_broker) const {
   const int64_t all = server_.open_files_max;
   if (all < 0) return false;  // not known
   int64_t kept = std::clamp(all / 4, kKeptForLogsMin, kKeptForLogsMax);
-  if (limits_->is_protected(settings_.name)) kept /= 2;
+  if (may_be_broker) kept /= 2;
   if (fd < all - kept) return false;
   // If logs have taken nearly all themselves, they and the connections get half of the rest each: without connections nobody could use the logs.
   const int64_t connections = limits_->total(), taken_by_others = std::max<int64_t>(fd - connections, 0);
@@ -218,9 +240,9 @@ void Listener::close_later(Descriptor fd, Duration wait) {
 }
 
 // `connection` is set and used on its loop.
-std::shared_ptr<void> Listener::await_login(const std::string& client, Loop& loop, std::shared_ptr<std::weak_ptr<Connection>> connection) const {
-  if (!settings_.tls && !settings_.sasl) return nullptr;
-  return logins_->add(settings_.name, client, home_.loop.now(), [&loop, connection = std::move(connection)] {
+std::shared_ptr<void> Listener::await_login(const Peer& peer, Loop& loop, std::shared_ptr<std::weak_ptr<Connection>> connection) const {
+  if (!settings_.tls && !settings_.sasl && !peer.is_screened) return nullptr;
+  return (peer.is_screened ? screened_ : logins_)->add(settings_.name, peer.address, home_.loop.now(), [&loop, connection = std::move(connection)] {
     loop.post([connection] {
       if (const auto silent = connection->lock()) silent->close("the client had not logged in when another connection needed the place");
     });
@@ -228,18 +250,20 @@ std::shared_ptr<void> Listener::await_login(const std::string& client, Loop& loo
 }
 
 // Returns errno, or 0: a connection was accepted, if only to be refused.
-int Listener::accept_one(Socket& socket) {
+int Listener::accept_one(Socket& socket, bool is_screened) {
   sockaddr_storage from{};
   socklen_t length = sizeof from;
   Descriptor fd(::accept4(socket.acceptor.native_handle(), reinterpret_cast<sockaddr*>(&from), &length, SOCK_NONBLOCK | SOCK_CLOEXEC));
   if (fd.get() < 0) return errno;
   PeerAddress address = address_of(from);
-  if (is_beyond_share(fd.get())) {
+  const bool has_own_listener = limits_->is_protected(settings_.name);
+  if (is_beyond_share(fd.get(), has_own_listener)) {
     log_error_every(Duration::seconds(10),
                     "Connection from {} on {} refused: Too many open files. Of the {} file descriptors, those that are free are reserved for "
                     "logs. Raise the limit (ulimit -n) or close idle clients",
                     address.text, settings_.name, server_.open_files_max);
-    return 0;
+    if (!is_shared_with_brokers() || is_beyond_share(fd.get(), true)) return 0;
+    is_screened = true;
   }
   ConnectionLimits::Admission admission = limits_->admit(settings_.name, address.text, home_.loop.now());
   if (!admission.place) home_.server.note_refusal(refusal_of(address.text, admission));
@@ -276,12 +300,18 @@ int Listener::accept_one(Socket& socket) {
   peer->inter_broker = settings_.inter_broker;
   peer->may_be_broker = settings_.takes_brokers;
   peer->connected_at = home_.loop.now();
+  peer->has_own_listener = has_own_listener;
+  peer->is_screened = is_screened;
+  start_connection(std::move(fd), from.ss_family == AF_INET6, std::move(admission.place), std::move(peer));
+  return 0;
+}
 
+void Listener::start_connection(Descriptor fd, bool is_v6, ConnectionLimits::Place place, std::shared_ptr<Peer> peer) {
   Lane& lane = *lanes_[next_lane_++ % lanes_.size()];
-  bool is_v6 = from.ss_family == AF_INET6;
   const auto waiting = std::make_shared<std::weak_ptr<Connection>>();
-  auto begin = [&lane, fd = std::move(fd), place = std::move(admission.place), peer = std::move(peer), port = port_, is_v6, tls = settings_.tls,
-                names = settings_.names, sasl = settings_.sasl, waiting, login = await_login(address.text, lane.loop, waiting)]() mutable {
+  std::shared_ptr<void> login = await_login(*peer, lane.loop, waiting);
+  auto begin = [&lane, fd = std::move(fd), place = std::move(place), peer = std::move(peer), port = port_, is_v6, tls = settings_.tls,
+                names = settings_.names, sasl = settings_.sasl, waiting, login = std::move(login)]() mutable {
     if (lane.draining) return;
     auto transport = tls ? make_tls_transport(lane.loop, fd.release(), is_v6, tls->get()) : make_plain_transport(lane.loop, fd.release(), is_v6);
     auto connection = std::make_shared<Connection>(
@@ -295,7 +325,6 @@ int Listener::accept_one(Socket& socket) {
     begin();
   else
     lane.loop.post(std::move(begin));
-  return 0;
 }
 
 }  // namespace quokka

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,12 +47,16 @@ class Listener : public std::enable_shared_from_this<Listener> {
   struct Socket;
   void close_later(Descriptor fd, Duration wait);
   void wait(Socket& socket);
+  void accept_in_turn(Socket& socket);
   void accept_some(Socket& socket);
   bool has_room() const;
+  bool is_shared_with_brokers() const { return settings_.inter_broker && !limits_->is_protected(settings_.name); }
+  bool has_waited_for_room();
   bool make_room() const;
-  std::shared_ptr<void> await_login(const std::string& client, Loop& loop, std::shared_ptr<std::weak_ptr<Connection>> connection) const;
-  int accept_one(Socket& socket);
-  bool is_beyond_share(int fd) const;
+  std::shared_ptr<void> await_login(const Peer& peer, Loop& loop, std::shared_ptr<std::weak_ptr<Connection>> connection) const;
+  int accept_one(Socket& socket, bool is_screened);
+  void start_connection(Descriptor fd, bool is_v6, ConnectionLimits::Place place, std::shared_ptr<Peer> peer);
+  bool is_beyond_share(int fd, bool may_be_broker) const;
   void warn_of_redirect(int fd, const std::string& client);
   void try_again_later(Socket& socket, Duration pause);
   void pause_for_limit(Socket& socket, Duration pause);
@@ -62,6 +67,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
   Lane& home_;
   const std::shared_ptr<ConnectionLimits> limits_;
   const std::shared_ptr<PendingLogins> logins_;
+  const std::shared_ptr<PendingLogins> screened_;  // the connections with Peer::is_screened
+  std::optional<MonoTime> full_since_;
   Mutex sockets_mutex_;  // held while sockets are closed, and by share_port()
   std::vector<std::unique_ptr<Socket>> sockets_;
   uint16_t port_ = 0;

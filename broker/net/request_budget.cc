@@ -5,23 +5,69 @@
 
 namespace quokka {
 
+int64_t RequestBudget::reserved(size_t share) const {
+  int64_t sum = 0;
+  reserves_.for_each([&](const auto& reserve) { sum += reserve[share]; });
+  return sum;
+}
+
+bool RequestBudget::take_from_reserve(Lease& lease, int64_t bytes) {
+  std::atomic<int64_t>& reserve = reserves_.local()[lease.share_];
+  for (int64_t left = reserve; left >= bytes && !is_tight_;) {
+    if (!reserve.compare_exchange_weak(left, left - bytes)) continue;
+    lease.bytes_ += bytes;
+    return true;
+  }
+  return false;
+}
+
+// The flag is read after the addition, and adjust_reserves() sets it before it empties the reserves. So one of the two sees these bytes.
+bool RequestBudget::add_to_reserve(size_t share, int64_t& bytes) {
+  if (is_tight_) return false;
+  std::atomic<int64_t>& reserve = reserves_.local()[share];
+  if ((reserve += bytes) <= 2 * refill_bytes_ && !is_tight_) return true;
+  bytes = reserve.exchange(0);
+  return false;
+}
+
+void RequestBudget::adjust_reserves(size_t index, int64_t bytes) {
+  if (is_tight_) return;
+  Share& share = shares_[index];
+  if (share.used + bytes + refill_bytes_ < share.bytes_max / 2) {
+    std::atomic<int64_t>& reserve = reserves_.local()[index];
+    if (reserve >= refill_bytes_) return;
+    share.used += refill_bytes_;
+    reserve += refill_bytes_;
+    return;
+  }
+  is_tight_ = true;
+  std::array<int64_t, 2> dissolved{};
+  reserves_.for_each([&](auto& reserve) {
+    for (size_t i = 0; i < dissolved.size(); ++i) dissolved[i] += reserve[i].exchange(0);
+  });
+  for (size_t i = 0; i < dissolved.size(); ++i) shares_[i].used -= dissolved[i];
+}
+
 int64_t RequestBudget::used() const {
   MutexLock lock(mutex_);
-  return shares_[0].used + shares_[1].used;
+  return shares_[0].used + shares_[1].used - reserved(0) - reserved(1);
 }
 
 int64_t RequestBudget::available() const {
   MutexLock lock(mutex_);
-  return std::max<int64_t>(0, shares_[0].bytes_max - shares_[0].used);
+  return std::max<int64_t>(0, shares_[0].bytes_max - shares_[0].used + reserved(0));
 }
 
 bool RequestBudget::exhausted() const {
+  if (!is_tight_) return false;
   MutexLock lock(mutex_);
   return is_exhausted();
 }
 
 bool RequestBudget::take(Lease& lease, int64_t bytes, Task wake) {
+  if (take_from_reserve(lease, bytes)) return true;
   MutexLock lock(mutex_);
+  adjust_reserves(lease.share_, bytes);
   Share& share = shares_[lease.share_];
   if (share.used + bytes > share.bytes_max && !lease.overdrawn_) {
     if (overdraft_taken_) {
@@ -36,7 +82,9 @@ bool RequestBudget::take(Lease& lease, int64_t bytes, Task wake) {
 }
 
 void RequestBudget::force(Lease& lease, int64_t bytes) {
+  if (take_from_reserve(lease, bytes)) return;
   MutexLock lock(mutex_);
+  adjust_reserves(lease.share_, bytes);
   shares_[lease.share_].used += bytes;
   lease.bytes_ += bytes;
 }
@@ -64,6 +112,7 @@ void RequestBudget::nudge() {
 }
 
 void RequestBudget::give_back(size_t index, int64_t bytes, bool overdrawn) {
+  if (!overdrawn && add_to_reserve(index, bytes)) return;
   std::vector<Task> woken;
   {
     MutexLock lock(mutex_);
@@ -77,6 +126,8 @@ void RequestBudget::give_back(size_t index, int64_t bytes, bool overdrawn) {
       woken.push_back(std::move(waiting_.front()));
       waiting_.pop_front();
     }
+    const auto is_ample = [](const Share& each) { return each.used < each.bytes_max / 4; };
+    if (is_tight_ && waiting_.empty() && std::ranges::all_of(shares_, is_ample)) is_tight_ = false;
   }
   for (Task& wake : woken) wake();
 }
@@ -89,7 +140,12 @@ bool RequestBudget::set_beyond_frame(Lease& lease, int64_t bytes) {
     give_back(lease.share_, -more, false);
     return true;
   }
+  if (take_from_reserve(lease, more)) {
+    lease.beyond_frame_ = bytes;
+    return true;
+  }
   MutexLock lock(mutex_);
+  adjust_reserves(lease.share_, more);
   Share& share = shares_[lease.share_];
   if (bytes > kAlwaysGiven && share.used + more > share.bytes_max) return false;
   share.used += more;

@@ -21,14 +21,14 @@ class RequestOrder {
     return first_ + slots_.size() - 1;
   }
 
+  bool can_deliver() const {
+    return waiting() > 0 && (unfinished_ == 0 || (slots_[next_ - first_].overlaps && exclusive_unfinished_ == 0 && holding_ == 0));
+  }
   // The request to pass to its handler now, if there is one. It counts as handed over.
   std::optional<Place> next_delivery() {
-    if (next_ == first_ + slots_.size()) return std::nullopt;
-    const Slot& slot = at(next_);
-    bool may_overlap = slot.overlaps && exclusive_unfinished_ == 0 && holding_ == 0;
-    if (unfinished_ > 0 && !may_overlap) return std::nullopt;
+    if (!can_deliver()) return std::nullopt;
     ++unfinished_;
-    if (!slot.overlaps) ++exclusive_unfinished_;
+    if (!at(next_).overlaps) ++exclusive_unfinished_;
     return next_++;
   }
 

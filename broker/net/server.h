@@ -16,6 +16,7 @@
 
 namespace quokka {
 
+class ClientLoads;
 class Refusals;
 
 class ColdReadPool;
@@ -30,6 +31,7 @@ class Server {
     CallHandler& handler;
     Registry& metrics;
     Refusals* refusals = nullptr;  // records the clients that are refused; may be nullptr
+    ClientLoads* loads = nullptr;  // records the clients that saturate a loop; may be nullptr
   };
 
   Server(ServerSettings settings, ServedKeys served, Ports ports);

@@ -57,6 +57,10 @@ struct ServerSettings {
   // Connections of one secure listener whose clients have not logged in. At most an eighth of open_files_max.
   int64_t unauthenticated_connections_max = 1000;
   Duration authentication_min = Duration::seconds(3);  // no connection is closed for a new one before this time
+  // Brokers that share a listener with clients must get in when it is full (Peer::is_screened). At max.connections, new connections first wait
+  // for `screening_delay`. A screened one is closed after `screening_max`, or after `screening_min` if another one needs its place.
+  Duration screening_delay = Duration::seconds(3);
+  Duration screening_min = Duration::millis(500), screening_max = Duration::seconds(5);
   int64_t open_files_max = -1;                   // of the process; -1: RLIMIT_NOFILE. Connections leave a quarter of it to the logs
   size_t requests_in_flight_max = 256;           // on one connection; then reading stops
   size_t connection_bytes_max = 128u << 20;      // requests and answers of one connection in memory; then reading stops

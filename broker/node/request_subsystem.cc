@@ -38,6 +38,7 @@ RequestSubsystem::RequestSubsystem(NodeContext& context)
   fetch_reader_.add_source(std::make_unique<SegmentSource>());
   topic_creator_.placer().set_tiering_gate(context.services().get<const TieringGate>());
   context.services().provide(traffic_, fetch_reader_, scratches_, topic_creator_);
+  context.services().provide(heavy_work_, client_loads_);
   update_metrics();
 }
 

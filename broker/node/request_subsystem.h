@@ -3,6 +3,8 @@
 
 #include "broker/fetch/fetch_reader.h"
 #include "broker/metrics/traffic.h"
+#include "broker/request/client_loads.h"
+#include "broker/request/heavy_work.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/subsystem/node_context.h"
 #include "broker/topics/topic_creation.h"
@@ -26,6 +28,8 @@ class RequestSubsystem final : public Subsystem {
   FetchSessions fetch_sessions_;
   FetchReader fetch_reader_;
   ScratchPool scratches_;
+  const HeavyWork heavy_work_{context_.ports().heavy_pool};
+  ClientLoads client_loads_;
   TopicCreator topic_creator_;
   TickInterval rate_measurement_{MetricHistory::kInterval};
   TickInterval deleted_topics_check_{Duration::seconds(30)};

@@ -126,14 +126,14 @@ ReplicaTable::Shard& ReplicaTable::shard_of(std::string_view topic, PartitionInd
 
 PartitionPtr ReplicaTable::find(std::string_view topic, PartitionIndex partition) const {
   const Shard& shard = shard_of(topic, partition);
-  MutexLock lock(shard.mutex);
+  ReadLock lock(shard.mutex);
   const auto found = shard.partitions.find(std::pair(topic, partition));
   return found == shard.partitions.end() ? nullptr : found->second;
 }
 
 bool ReplicaTable::is_offline(const TopicPartition& partition) const {
   const Shard& shard = shard_of(partition.topic, partition.partition);
-  MutexLock lock(shard.mutex);
+  ReadLock lock(shard.mutex);
   const auto found = shard.partitions.find(partition);
   return found != shard.partitions.end() && found->second == nullptr;
 }
@@ -141,7 +141,7 @@ bool ReplicaTable::is_offline(const TopicPartition& partition) const {
 std::vector<PartitionPtr> ReplicaTable::all() const {
   std::vector<PartitionPtr> all;
   for (const Shard& shard : shards_) {
-    MutexLock lock(shard.mutex);
+    ReadLock lock(shard.mutex);
     for (const auto& [name, partition] : shard.partitions) {
       if (partition) all.push_back(partition);
     }
@@ -156,7 +156,7 @@ void ReplicaTable::log_observed_changes(const ClusterView& before, const Cluster
 size_t ReplicaTable::offline_count() const {
   size_t offline = 0;
   for (const Shard& shard : shards_) {
-    MutexLock lock(shard.mutex);
+    ReadLock lock(shard.mutex);
     offline += static_cast<size_t>(std::ranges::count(shard.partitions, nullptr, [](const auto& entry) { return entry.second; }));
   }
   return offline;
@@ -211,7 +211,7 @@ void ReplicaTable::put(const TopicPartition& name, PartitionPtr partition) {
   discard_postponed_role(name);
   Shard& shard = shard_of(name.topic, name.partition);
   MutexLock lock(shard.mutex);
-  shard.partitions[name] = std::move(partition);
+  shard.partitions[name].swap(partition);
 }
 
 void ReplicaTable::erase(const TopicPartition& name) {

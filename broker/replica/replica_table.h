@@ -14,6 +14,7 @@
 #include "broker/replica/partition_role.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/mutex.h"
+#include "protocol/base/per_loop.h"
 
 namespace quokka {
 
@@ -135,7 +136,7 @@ class ReplicaTable {
     bool operator()(const TopicPartition& a, const std::pair<std::string_view, PartitionIndex>& b) const { return (*this)(b, a); }
   };
   struct Shard {
-    mutable Mutex mutex;
+    mutable ReadMostlyMutex mutex;
     // A null pointer marks an offline replica.
     std::unordered_map<TopicPartition, PartitionPtr, Hash, Equal> partitions GUARDED_BY(mutex);
   };

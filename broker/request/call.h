@@ -35,6 +35,9 @@ struct Peer {
   MonoTime awaits_close_until{};  // The possibly late requests after that pause share this deadline.
   MonoTime aborted_at{};  // when a KafkaJS producer last got the response to an abort on this connection
   bool sent_api_versions_0 = false;  // aiokafka does so on every connection, and KafkaJS on none.
+  bool has_own_listener = false;     // The listener is that of the brokers, and clients have another one.
+  // The connection was accepted beyond a limit, in case it is a broker's. Its first request after the handshake must show that.
+  bool is_screened = false;
 };
 
 // The body of a response (no header), with the files that fill its holes, one slice a hole in order.
@@ -117,6 +120,8 @@ class Call {
   virtual Duration throttled() const { return {}; }
   // A fetch that turns out to be a follower's is measured as such, and no quota of clients holds it. The connection's own loop only.
   virtual void measure_as_follower() {}
+  // Only brokers send this request, and the sender may do so. Its connection gets precedence until another request follows. Within on_call only.
+  virtual void count_as_inter_broker() {}
 
  private:
   Function<void(Duration)> work_account_;

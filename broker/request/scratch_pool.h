@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/base/mutex.h"
+#include "protocol/base/per_loop.h"
 #include "protocol/records/compression.h"
 
 namespace quokka {
@@ -33,10 +34,11 @@ class ScratchPool {
   Loan lend() {
     std::unique_ptr<DecompressionScratch> scratch;
     {
-      MutexLock lock(mutex_);
-      if (!free_.empty()) {
-        scratch = std::move(free_.back());
-        free_.pop_back();
+      Unused& unused = unused_.local();
+      MutexLock lock(unused.mutex);
+      if (!unused.pieces.empty()) {
+        scratch = std::move(unused.pieces.back());
+        unused.pieces.pop_back();
       }
     }
     if (!scratch) scratch = std::make_unique<DecompressionScratch>();
@@ -44,14 +46,19 @@ class ScratchPool {
   }
 
  private:
+  struct Unused {
+    Mutex mutex;
+    std::vector<std::unique_ptr<DecompressionScratch>> pieces GUARDED_BY(mutex);
+  };
+
   void give_back(std::unique_ptr<DecompressionScratch> scratch) {
-    MutexLock lock(mutex_);
-    free_.push_back(std::move(scratch));
+    Unused& unused = unused_.local();
+    MutexLock lock(unused.mutex);
+    unused.pieces.push_back(std::move(scratch));
   }
 
   DecompressionLimits limits_;
-  Mutex mutex_;
-  std::vector<std::unique_ptr<DecompressionScratch>> free_ GUARDED_BY(mutex_);
+  PerLoop<Unused> unused_;
 };
 
 }  // namespace quokka

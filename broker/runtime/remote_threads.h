@@ -1,36 +1,16 @@
 // The ports of tiered storage in a real broker.
 #pragma once
 
-#include <sys/resource.h>
-#include <unistd.h>
-
 #include <memory>
 #include <utility>
 
 #include "broker/config/broker_config.h"
 #include "broker/net/event_loop.h"
+#include "broker/runtime/low_priority_pool.h"
 #include "broker/subsystem/ports.h"
 #include "protocol/objects/open_store.h"
 
 namespace quokka {
-
-// Lowers the CPU priority of a pool's threads. Uploads can catch up after a peak, while producers
-// cannot wait. A busy thread still gets about a tenth of the time of an ordinary one.
-class LowPriorityPool final : public Pool {
- public:
-  explicit LowPriorityPool(Pool& threads) : threads_(threads) {}
-
-  void run(Task work) override {
-    threads_.run([this, work = std::move(work)]() mutable {
-      setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), nice_);
-      work();
-    });
-  }
-
- private:
-  Pool& threads_;
-  const int nice_ = getpriority(PRIO_PROCESS, 0) + 10;
-};
 
 // Owns the object store and the threads that wait for it. Broker owns it, and stops it before it
 // destroys the node.

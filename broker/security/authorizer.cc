@@ -66,11 +66,6 @@ void log_decision(const Authorizer::Client& client, bool allowed, Operation oper
 
 }  // namespace
 
-std::shared_ptr<const AccessRules> Authorizer::rules() const {
-  MutexLock lock(mutex_);
-  return rules_;
-}
-
 bool Authorizer::is_super_user(const Client& client) const {
   return settings_.super_users.contains(client.principal) ||
          settings_.super_users.contains(client.former_principal);
@@ -78,9 +73,7 @@ bool Authorizer::is_super_user(const Client& client) const {
 
 void Authorizer::publish(AccessRules rules) {
   rules.seal();
-  auto now = std::make_shared<const AccessRules>(std::move(rules));
-  MutexLock lock(mutex_);
-  rules_.swap(now);
+  rules_.set(std::make_shared<const AccessRules>(std::move(rules)));
 }
 
 void Authorizer::change(const std::vector<Change>& changes) {

@@ -17,8 +17,8 @@
 #include "broker/request/call.h"
 #include "broker/security/access_policy.h"
 #include "broker/security/access_rules.h"
+#include "protocol/base/current.h"
 #include "protocol/base/error_code.h"
-#include "protocol/base/mutex.h"
 
 namespace quokka {
 
@@ -59,26 +59,24 @@ class Authorizer {
   // Returns whether the operation is allowed on at least one resource of the type, and logs a
   // denial if it is not.
   bool allows_somewhere(const Client& client, Operation operation, ResourceType type) const;
-  std::shared_ptr<const AccessRules> rules() const EXCLUDES(mutex_);
+  std::shared_ptr<const AccessRules> rules() const { return rules_.get(); }
 
   // --- Only one thread at a time may call these. Their cost is proportional to the total number of
   // ACLs. Each Change replaces the ACLs of its resource.
   using Change = std::pair<ResourcePattern, std::vector<AccessRule>>;
-  void change(const std::vector<Change>& changes) EXCLUDES(mutex_);
-  void replace_all(const std::vector<Change>& all) EXCLUDES(mutex_);
+  void change(const std::vector<Change>& changes);
+  void replace_all(const std::vector<Change>& all);
 
  private:
   bool is_super_user(const Client& client) const;
-  void publish(AccessRules rules) EXCLUDES(mutex_);
+  void publish(AccessRules rules);
   void note_denial(const Client& client, Operation operation, ResourceType type,
                    std::string_view name, Verdict verdict) const;
   void note_denial_everywhere(const Client& client, Operation operation, ResourceType type) const;
 
   const Settings settings_{};
   Refusals* const refusals_ = nullptr;
-  mutable Mutex mutex_;
-  std::shared_ptr<const AccessRules> rules_ GUARDED_BY(mutex_) =
-      std::make_shared<const AccessRules>();
+  Current<AccessRules> rules_{std::make_shared<const AccessRules>()};
 };
 
 // The resources that apply to a request as a whole.

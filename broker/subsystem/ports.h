@@ -96,6 +96,8 @@ struct NodePorts {
   std::function<Result<std::unique_ptr<Streams>>(Loop& loop, const Properties& security)> open_source_streams = nullptr;
   // The value of queued.max.request.bytes that is in effect. The responses of links may use half as much.
   int64_t request_memory_bytes = int64_t{1} << 30;
+  // See HeavyWork.
+  Pool* heavy_pool = nullptr;
 };
 
 }  // namespace quokka

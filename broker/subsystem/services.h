@@ -14,6 +14,7 @@ namespace quokka {
 class AccusedHolder;
 class Authorizer;
 class Balancer;
+class ClientLoads;
 class ClientQuotas;
 class ClusterLinks;
 class ConfigStore;
@@ -58,6 +59,7 @@ class TransactionCoordinator;
 class TransactionVerifier;
 class ViewHolder;
 class ZookeeperSession;
+struct HeavyWork;
 
 struct BrokerIdentity {
   BrokerId id;
@@ -131,7 +133,7 @@ class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfi
                                      // tiered storage
                                      const TieringStatus, const TieringGate, const StoreAccessTracker,
                                      // requests
-                                     FetchReader, TopicCreator, Traffic, ScratchPool,
+                                     FetchReader, TopicCreator, Traffic, ScratchPool, const HeavyWork, ClientLoads,
                                      // share groups
                                      ShareCoordinator, ShareStateStore, ShareDelivery, QueueInspector,
                                      // balancing

@@ -155,6 +155,28 @@ void MetadataAnswer::send() {
   reply(std::move(call_), response_);
 }
 
+void MetadataAnswer::send_from(Pool& pool, const ViewHolder& views, std::shared_ptr<MetadataAnswer> answer) {
+  answer->response_.throttle_time_ms = static_cast<int32_t>(answer->call_->throttled().to_millis());
+  answer->view_.reset();  // Many waiting requests must not keep many old views in memory.
+  Loop& loop = answer->call_->loop();
+  pool.run([&loop, &views, answer = std::move(answer)]() mutable {
+    const MonoTime began = loop.now();
+    answer->view_ = views.get();
+    answer->response_.controller_id = answer->view_->controller();
+    (void)answer->add_known();
+    answer->add_brokers();
+    answer->response_.topics = answer->topics_;
+    Result<Encoded> encoded = encode(answer->response_, answer->version_);
+    CallPtr call = std::move(answer->call_);
+    answer.reset();
+    loop.post([call = std::move(call), encoded = std::move(encoded), took = loop.now() - began]() mutable {
+      call->on_work_done(took);
+      if (!encoded) return call->close(encoded.error().message);
+      call->answer({*std::move(encoded), {}});
+    });
+  });
+}
+
 // A refused request names its topics, all with the error, and nothing of the cluster.
 void MetadataAnswer::fail(ErrorCode error) {
   MetadataResponse refusal;

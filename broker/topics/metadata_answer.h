@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_set>
@@ -33,15 +34,18 @@ class MetadataAnswer {
   // On the connection's loop.
   Requester requester() const { return requester_of(*call_); }
 
-  // Both once, at the end; nothing else may be called then.
+  bool all_topics() const;
+
+  // One of these is called once, at the end; nothing else may be called then.
   void send();
+  // For all topics. It builds the response on `pool`, from the view that is current by then. Call it on the connection's loop.
+  static void send_from(Pool& pool, const ViewHolder& views, std::shared_ptr<MetadataAnswer> answer);
   void fail(ErrorCode error);
 
  private:
   using Topic = MetadataResponse::MetadataResponseTopic;
   using Partition = Topic::MetadataResponsePartition;
 
-  bool all_topics() const;
   bool by_id() const;
   void add_brokers();
   void add_view(const TopicView& topic);
@@ -56,7 +60,7 @@ class MetadataAnswer {
   CallPtr call_;
   const int16_t version_;
   Decoded<MetadataRequest> decoded_;
-  const ClusterViewPtr view_;
+  ClusterViewPtr view_;
   const std::string listener_;
   const Access access_;
   MetadataResponse response_;

@@ -28,8 +28,22 @@ struct RefusedClient {
 };
 Problem explain(const RefusedClient& facts);
 
+// A client that has recently taken much of the time of a saturated broker.
+struct HeavyClient {
+  enum class Work { records, requests, connections };
+
+  BrokerId broker;
+  std::string address, principal, client_id;  // The last two are empty for a whole address.
+  Work work = Work::records;
+  std::string api;   // of Work::requests
+  double loops = 0;  // 1 is the whole time of one event loop
+  int64_t connections = 0;
+};
+Problem explain(const HeavyClient& facts);
+
 // Returns true if `client`, the name given in a Question, matches this client.
 bool is_meant(const std::string& client, const ThrottledClient& facts);
 bool is_meant(const std::string& client, const RefusedClient& facts);
+bool is_meant(const std::string& client, const HeavyClient& facts);
 
 }  // namespace quokka

@@ -218,13 +218,7 @@ ClusterViewPtr ClusterView::after(const ClusterUpdate& update, ViewChanges& chan
 
 ViewChanges ViewHolder::apply(const ClusterUpdate& update) {
   ViewChanges changes;
-  ClusterViewPtr old = get();
-  ClusterViewPtr next = old->after(update, changes);
-  {
-    MutexLock lock(mutex_);
-    view_.swap(next);
-  }
-  // The last view may be destroyed here, outside the lock.
+  view_.set(get()->after(update, changes));
   return changes;
 }
 

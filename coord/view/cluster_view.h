@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "coord/view/eligibility.h"
+#include "protocol/base/current.h"
 #include "protocol/base/ids.h"
-#include "protocol/base/mutex.h"
 #include "protocol/base/shared_vector.h"
 #include "protocol/base/space_level.h"
 #include "protocol/base/uuid.h"
@@ -180,17 +180,13 @@ class ViewHolder {
   ViewHolder() : view_(std::make_shared<const ClusterView>()) {}
 
   // Any thread. Never null.
-  ClusterViewPtr get() const {
-    MutexLock lock(mutex_);
-    return view_;
-  }
+  ClusterViewPtr get() const { return view_.get(); }
 
   // One caller at a time: control requests run one after another. Readers see the old view until it returns.
   ViewChanges apply(const ClusterUpdate& update);
 
  private:
-  mutable Mutex mutex_;
-  ClusterViewPtr view_ GUARDED_BY(mutex_);
+  Current<ClusterView> view_;
 };
 
 }  // namespace quokka

@@ -22,6 +22,8 @@ class Loop {
   // runs on the loop's thread, but it may run on another one while the loop goes on. So it may only do what any thread may do, and posts its result.
   // Work for the same disk runs in the order given; never inline.
   virtual void run_disk_work(const void* /*disk*/, Task work) { post(std::move(work)); }
+  // Any thread. Like post(), but the task waits as long as a new connection's request would.
+  virtual void post_behind_requests(Task task) { post(std::move(task)); }
   // True on the loop's own thread.
   virtual bool in_loop() const = 0;
 

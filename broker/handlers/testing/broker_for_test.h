@@ -29,6 +29,7 @@
 #include "broker/replica/replica_control.h"
 #include "broker/replica/replica_table.h"
 #include "broker/replica/testing/fake_restore_guard.h"
+#include "broker/request/heavy_work.h"
 #include "broker/request/producer_connections.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/request/testing/call_for_test.h"
@@ -171,7 +172,7 @@ struct BrokerForTest {
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
     services->provide(*shares, *share_states, *share_delivery);
     services->provide(*groups, *transactions, *verifier, *producer_ids, producer_connections);
-    services->provide(*fetch_reader, *topic_creator, traffic, scratches, explainer);
+    services->provide(*fetch_reader, *topic_creator, traffic, scratches, std::as_const(heavy_work), explainer);
     services->provide(balancer, links, partition_rates, tiering, tiering_gate, store_access);
     tiering_gate.on_registrations({});
     topic_creator->placer().set_tiering_gate(tiering_gate);
@@ -232,6 +233,7 @@ struct BrokerForTest {
   ReplicationThrottle leader_throttle{{ReplicaSide::leader, BrokerId(1)}, topic_configs};
   ClientQuotas quotas;
   ScratchPool scratches;
+  HeavyWork heavy_work;
   std::atomic<int64_t> features_epoch{0}, broker_epoch{-1};
   std::atomic<bool> consumer_protocol_offered{true}, kafka4_offered{true};
   std::unique_ptr<LogDirectories> directories;

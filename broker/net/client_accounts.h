@@ -1,0 +1,42 @@
+// Measures how much of one event loop's time each client uses. PURE.
+#pragma once
+
+#include <array>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "broker/request/client_loads.h"
+
+namespace quokka {
+
+// A Lane owns it, and only that lane's loop calls it.
+class ClientAccounts {
+ public:
+  // The loop counts as saturated once its turns have taken this share of the time for so long.
+  static constexpr double kSaturatedShare = 0.6;
+  static constexpr Duration kSaturatedFor = Duration::seconds(3);
+  // Clients choose their ids, so further clients share the account of their address.
+  static constexpr size_t kAccountsMax = 10'000;
+  static constexpr size_t kClientIdBytesMax = 200;
+
+  // The connections of one client share it.
+  struct Account {
+    int64_t waiting = 0;  // connections that have asked for a turn
+    std::array<Duration, kWorkClasses> used{};
+    std::string_view admin_api;
+  };
+
+  std::shared_ptr<Account> of(ClientName client);
+  // Ends an interval of about a second. Returns its loads if the loop is saturated.
+  std::optional<std::vector<ClientLoad>> measure(MonoTime now);
+
+ private:
+  std::map<ClientName, std::shared_ptr<Account>> accounts_;
+  std::optional<MonoTime> measured_at_;
+  Duration saturated_for_;
+};
+
+}  // namespace quokka

@@ -1,0 +1,80 @@
+#include "broker/net/connection_turns.h"
+
+#include <utility>
+
+#include "broker/net/turn_queue.h"
+
+namespace quokka {
+
+ConnectionTurns::ConnectionTurns(EventLoop& loop, ClientAccounts& accounts, const Peer& peer)
+    : loop_(loop),
+      accounts_(accounts),
+      peer_(peer),
+      account_(accounts.of({peer.address, "", ""})),
+      // A broker must not wait for the handshakes of clients on other listeners.
+      class_(peer.has_own_listener ? WorkClass::admin : WorkClass::handshake) {
+  // New connections must not pass those whose handshake has begun, which takes about this long.
+  cost_in(class_) = Duration::millis(1);
+}
+
+WorkClass ConnectionTurns::class_for(ApiKey api) const {
+  const WorkClass wanted = work_class_of(api);
+  if (wanted == WorkClass::handshake)
+    return class_ == WorkClass::broker ? WorkClass::admin : class_;
+  // Who has sent a request is known only afterwards. So a client gains nothing by sending a
+  // broker's request once, and other requests behind it.
+  const bool may_be_brokers = wanted == WorkClass::records && api != ApiKey::PRODUCE;
+  return may_be_brokers && class_ == WorkClass::broker ? WorkClass::broker : wanted;
+}
+
+void ConnectionTurns::request(std::optional<ApiKey> next, Task turn) {
+  if (state_ != State::idle) return;
+  state_ = State::waiting;
+  turn_class_ = next ? class_for(*next) : class_;
+  // A client with many waiting connections gets no more time than one with a single connection.
+  const int64_t weight = ++account_->waiting;
+  const Duration cost = std::exchange(cost_in(turn_class_), {});
+  loop_.turns().add(turn_class_, Duration{cost.us * weight}, std::move(turn));
+}
+
+void ConnectionTurns::cancel() {
+  if (state_ != State::waiting) return;
+  --account_->waiting;
+  state_ = State::idle;
+}
+
+void ConnectionTurns::begin() {
+  cancel();
+  state_ = State::running;
+  began_at_ = loop_.now();
+  has_begun_request_ = false;
+}
+
+void ConnectionTurns::end() {
+  state_ = State::idle;
+  charge(turn_class_, loop_.now() - began_at_);
+}
+
+bool ConnectionTurns::may_begin(ApiKey api, MonoTime now) const {
+  if (state_ != State::running) return false;
+  if (has_begun_request_ && now - began_at_ > kTurnMax) return false;
+  return class_for(api) == turn_class_ || loop_.turns().empty();
+}
+
+void ConnectionTurns::on_begun(ApiKey api, std::string_view client_id, bool is_from_broker) {
+  has_begun_request_ = true;
+  const WorkClass wanted = work_class_of(api);
+  if (wanted == WorkClass::handshake) return;
+  class_ = is_from_broker ? WorkClass::broker : wanted;
+  if (!std::exchange(is_named_, true))
+    account_ = accounts_.of({peer_.address, peer_.principal, std::string(client_id)});
+  if (class_ == WorkClass::admin) account_->admin_api = name(api);
+}
+
+void ConnectionTurns::charge(WorkClass kind, Duration took) {
+  cost_in(kind) = cost_in(kind) + took;
+  Duration& used = account_->used[static_cast<size_t>(is_named_ ? class_ : WorkClass::handshake)];
+  used = used + took;
+}
+
+}  // namespace quokka

@@ -1,0 +1,58 @@
+// The place of one connection in the TurnQueue of its loop.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <optional>
+
+#include "broker/net/client_accounts.h"
+#include "broker/net/event_loop.h"
+#include "broker/request/call.h"
+
+namespace quokka {
+
+// It decides in which class and at which cost the connection waits, and how many requests one turn
+// may begin. The Connection owns it, and calls it on its loop.
+class ConnectionTurns {
+ public:
+  static constexpr Duration kTurnMax = Duration::micros(500);
+
+  // All references outlive it.
+  ConnectionTurns(EventLoop& loop, ClientAccounts& accounts, const Peer& peer);
+
+  // Queues `turn`, unless one is waiting. It must call begin() and end(), or else cancel().
+  // `next` is the API of the first request that has arrived and has not begun.
+  void request(std::optional<ApiKey> next, Task turn);
+  void begin();
+  void end();
+  void cancel();
+
+  // Returns false if the request has to wait for another turn.
+  bool may_begin(ApiKey api, MonoTime now) const;
+  void on_begun(ApiKey api, std::string_view client_id, bool is_from_broker);
+  // A request has taken this time outside a turn, for example for its append.
+  void charge(Duration took) { charge(class_, took); }
+
+ private:
+  WorkClass class_for(ApiKey api) const;
+  Duration& cost_in(WorkClass kind) { return costs_[static_cast<size_t>(kind)]; }
+  void charge(WorkClass kind, Duration took);
+
+  EventLoop& loop_;
+  ClientAccounts& accounts_;
+  const Peer& peer_;
+  std::shared_ptr<ClientAccounts::Account> account_;
+  bool is_named_ = false;  // The account is no longer that of the address.
+  WorkClass class_;        // of the latest request
+  // The time used in each class since a turn was last requested there. It is kept by class, so that
+  // a cheap request cannot pay for an expensive one.
+  std::array<Duration, kWorkClasses> costs_{};
+
+  enum class State : uint8_t { idle, waiting, running };
+  State state_ = State::idle;
+  WorkClass turn_class_ = WorkClass::handshake;
+  MonoTime began_at_{};
+  bool has_begun_request_ = false;
+};
+
+}  // namespace quokka

@@ -1,0 +1,87 @@
+// A faulty application overloads the brokers, or takes all their connections.
+#include <gtest/gtest.h>
+
+#include <deque>
+
+#include "broker/net/testing/test_peer.h"
+#include "integration-tests/clients/kafka_client.h"
+#include "integration-tests/cluster/local_cluster.h"
+
+namespace quokka::overload_test {
+namespace {
+
+uint16_t port_of(const LocalCluster& cluster, int id) {
+  const std::string address = cluster.address(id);
+  return static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
+}
+
+bool is_in_sync(KafkaAdmin& admin, size_t replicas) {
+  const auto metadata = admin.metadata();
+  for (const RdKafka::TopicMetadata* topic : *metadata->topics())
+    for (const RdKafka::PartitionMetadata* partition : *topic->partitions())
+      if (partition->isrs()->size() != replicas) return false;
+  return true;
+}
+
+TEST(OverloadTest, ExplainNamesTheClientThatSaturatesABroker) {
+  LocalCluster cluster(
+      {.brokers = 1, .keys = {{"num.network.threads", "1"}, {"num.io.threads", "1"}}});
+  KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("wide", 200, 1);
+  KafkaProducer producer(cluster.bootstrap());
+  Child storm;
+  storm.start({built_programs_directory() + "/quokka-tools", "bench", "--bootstrap-server",
+               cluster.address(1), "--workloads", "metadata-storm", "--seconds", "120"},
+              cluster.directory() + "/storm.log");
+  std::string explanation;
+  EXPECT_TRUE(eventually_slowly(
+      client_timeout_ms,
+      [&] {
+        producer.send("wide", 0, "record");
+        producer.flush_all_delivered();
+        explanation = page_body(cluster.page(1, "/explain?client=quokka-bench"));
+        return explanation.find("mostly for Metadata requests") != std::string::npos;
+      }))
+      << explanation << storm.output();
+}
+
+class FullListenerTest : public testing::TestWithParam<std::string> {};
+
+TEST_P(FullListenerTest, ARestartedFollowerGetsInButNoFurtherClient) {
+  const bool limits_files = GetParam() == "files";
+  ClusterOptions options{.brokers = 2, .keys = {{"quokka.failover.silence.ms", "-1"}}};
+  if (limits_files)
+    options.place = [](const std::string& server) {
+      if (server != "broker-1") return ServerPlace();
+      return ServerPlace{.enter = {"/usr/bin/prlimit", "--nofile=400:400"}};
+    };
+  else
+    options.keys_of = [](int id, int) {
+      return id == 1 ? BrokerKeys{{"max.connections", "60"}} : BrokerKeys();
+    };
+  LocalCluster cluster(options);
+  KafkaAdmin admin(cluster.address(1));
+  admin.create_topic_and_wait("t", 2, 2);
+  ASSERT_EQ(cluster.stop_broker(2), 0);
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] { return is_in_sync(admin, 1); }));
+
+  std::deque<test::RawClient> leaked;
+  // The client id is that of a replica fetcher.
+  const std::string metadata = test::request(3, 1, 1, std::string(4, '\0'), "broker-2-fetcher-0");
+  const auto leak = [&] {
+    test::RawClient& client = leaked.emplace_back(port_of(cluster, 1));
+    return client.send(metadata) && client.receive_frame().has_value();
+  };
+  while (leak()) ASSERT_LT(leaked.size(), 400U);
+  EXPECT_TRUE(leaked.back().is_closed_by_peer());
+  // These send nothing, and must not keep the places that are left for brokers.
+  for (int i = 0; i < 40; ++i) leaked.emplace_back(port_of(cluster, 1));
+
+  cluster.start_broker(2);
+  EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] { return is_in_sync(admin, 2); }));
+}
+
+INSTANTIATE_TEST_SUITE_P(Limits, FullListenerTest, testing::Values("files", "connections"),
+                         [](const auto& each) { return each.param; });
+
+}  // namespace
+}  // namespace quokka::overload_test
