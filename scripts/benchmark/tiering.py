@@ -2,12 +2,14 @@
 
 import contextlib
 import itertools
+import operator
 import os
 import signal
 import statistics
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from .cluster import Cluster, Topic
 from .rules import Figures
@@ -46,16 +48,48 @@ def _offsets(cluster: Cluster, topic: Topic, which: str) -> list[int]:
     return [int(line.rsplit(":", 1)[1]) for line in lines]
 
 
+def _active_segments(cluster: Cluster, topic: Topic) -> list[int]:
+    """Returns the base offset of each partition's last segment."""
+    homes = [Path(cluster.log_directories(), f"{topic.name}-{n}") for n in range(PARTITIONS)]
+    return [max(int(each.stem) for each in home.glob("*.log")) for home in homes]
+
+
+def _uploaded(cluster: Cluster, topic: Topic) -> list[int]:
+    return [last + 1 for last in _offsets(cluster, topic, "latest-tiered")]
+
+
+def _await_uploads(cluster: Cluster, topic: Topic, load: Figures) -> Figures:
+    """Call it when the load has ended. Returns the speeds of the uploads in MB/s."""
+    ended = time.monotonic()
+    early = sum(_uploaded(cluster, topic))
+    closed = _active_segments(cluster, topic)
+    if not all(closed):
+        raise BenchError("the load has filled no segment that could be uploaded: raise --seconds")
+
+    def has_caught_up() -> bool:
+        return all(map(operator.ge, _uploaded(cluster, topic), closed))
+
+    wait_until(has_caught_up, "the upload of all closed segments", 0.1)
+    waited = time.monotonic() - ended
+    records = sum(_offsets(cluster, topic, "latest"))
+    seconds = records / load["records_per_second"]
+    megabytes_per_record = load["megabytes_per_second"] / load["records_per_second"]
+    return {
+        "tiered": sum(closed) * megabytes_per_record / (seconds + waited),
+        "uploaded": early * megabytes_per_record / seconds,
+    }
+
+
 def _produce(cluster: Cluster, config: str, seconds: int) -> Figures:
-    """Fills a new topic and deletes it. Adds the share that was uploaded when the load ended."""
+    """Fills a new topic and deletes it."""
     topic = Topic(PARTITIONS, config=config)
     cluster.create_topic(topic)
     os.sync()
     size = {"connections": PARTITIONS, "megabytes": PRODUCED_MEGABYTES_MAX}
     # SeaweedFS would compress the repetitive records of produce-1kib to almost nothing.
     figures = cluster.measure("produce-100b", topic=topic.name, seconds=seconds, **size)
-    uploaded = sum(last + 1 for last in _offsets(cluster, topic, "latest-tiered"))
-    figures["uploaded_share"] = uploaded / sum(_offsets(cluster, topic, "latest"))
+    if config == TIERED:
+        figures |= _await_uploads(cluster, topic, figures)
     cluster.delete_topic(topic)
     return figures
 
@@ -67,13 +101,8 @@ def uploads(scheme: str, cluster: Cluster, _partitions: int, seconds: int) -> Fi
             _produce(cluster, config, seconds) for config in (SEGMENTS, TIERED, SEGMENTS)
         )
     plain = statistics.mean(each["megabytes_per_second"] for each in (before, after))
-    speed = tiered["megabytes_per_second"]
-    return {
-        "plain": plain,
-        "tiered": speed,
-        "share": speed / plain,
-        "uploaded": speed * tiered["uploaded_share"],
-    }
+    speed = tiered["tiered"]
+    return {"plain": plain, "tiered": speed, "share": speed / plain, "uploaded": tiered["uploaded"]}
 
 
 def _download_speed(store: Store, topic: Topic) -> float:

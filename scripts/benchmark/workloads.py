@@ -146,9 +146,9 @@ def _fail_over(name: str, topic: str, scenario: scenarios.Scenario) -> Workload:
 def _tiering(scheme: str, store: str) -> list[Workload]:
     writing = (
         Figure("plain", "MB/s without uploads", 0, True),
-        Figure("tiered", "MB/s with uploads", 0, True),
+        Figure("tiered", "MB/s written and uploaded", 0, True),
         Figure("share", "% of the throughput kept", 0, True, 100),
-        Figure("uploaded", "MB/s uploaded meanwhile", 0, True),
+        Figure("uploaded", "MB/s uploaded during the load", 0, True),
     )
     reading = (
         Figure("plain", "MB/s of a plain download", 0, True),
