@@ -90,7 +90,7 @@ void GroupOffsets::compare_with_known(const Group& group, GroupWrite& write) {
     advances = advances || is_above_all;
     differs = differs || replaced == nullptr || replaced->offset != record.offset->offset || replaced->metadata != record.offset->metadata;
   }
-  write.may_undo = differs && !advances;
+  write.may_undo = (differs || write.rewinds) && !advances;
 }
 
 GroupOffsets::Committed GroupOffsets::on_commit(const OffsetCommit& commit, GroupTime now) {

@@ -354,6 +354,7 @@ void GroupShard::apply(const JournalRecord& record) {
     log_error("Ignoring a record of {}: the record at offset {} cannot be loaded: {}", partition_, record.batch_offset, decoded.error().message);
   } else if (*decoded && !session_ledger_.apply(**decoded, record.headers)) {
     rewinds_.apply((*decoded)->group, record.headers, loop_.now());
+    rewinds_.compare(**decoded, core_.find((*decoded)->group), loop_.now(), loop_.wall_now());
     core_.apply(**decoded, record.batch_offset, record.transaction, now());
   }
 }

@@ -25,6 +25,17 @@ void RecentRewinds::apply(const std::string& group, std::span<const HeaderView> 
   known.ms = std::max(known.ms, load_be<int64_t>(header->value->data()));
 }
 
+void RecentRewinds::compare(const StoredGroupRecord& record, const Group* group, MonoTime now,
+                            WallTime wall) {
+  if (group == nullptr || !record.partition || !record.offset) return;
+  const auto committed = group->offsets.find(*record.partition);
+  if (committed == group->offsets.end()) return;
+  if (record.offset->offset >= committed->second.record.offset) return;
+  WallTime& known = rewound_at_.update(record.group, now);
+  // Old clients choose the timestamp, so it can be in the future.
+  known.ms = std::max(known.ms, std::min(record.offset->commit_timestamp_ms, wall.ms));
+}
+
 bool RecentRewinds::contains(const std::string& group, WallTime now) const {
   const WallTime* const rewound_at = rewound_at_.find(group);
   return rewound_at != nullptr && rewound_at->ms >= now.ms - kRequestDelayMax.to_millis();

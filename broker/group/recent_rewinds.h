@@ -4,6 +4,7 @@
 #include <span>
 #include <string>
 
+#include "broker/group/group.h"
 #include "broker/journal/journal.h"
 #include "protocol/base/recent_senders.h"
 
@@ -19,6 +20,9 @@ class RecentRewinds {
   void annotate(JournalEntry& entry, const std::string& group, bool is_rewind, WallTime now) const;
   // The record with these headers is in the log.
   void apply(const std::string& group, std::span<const HeaderView> headers, MonoTime now);
+  // Kafka and releases up to 0.4.0 write no header, so this notices a loaded record that lowers an
+  // offset. `group` is its state before the record, or nullptr.
+  void compare(const StoredGroupRecord& record, const Group* group, MonoTime now, WallTime wall);
   bool contains(const std::string& group, WallTime now) const;
 
  private:

@@ -51,6 +51,24 @@ TEST(RecentRewinds, ACommitIsComparedWithCommittedAndPendingOffsets) {
   EXPECT_EQ(compare(11, 15), "harmless, lower");
   EXPECT_EQ(compare(10, 15), "may undo, lower");
   EXPECT_EQ(compare(10, 20, "older"), "may undo");
+  on.core.apply({"g", first, OffsetRecord{30, -1, "", 0, std::nullopt}, std::nullopt}, Offset(1001),
+                ProducerId(8), on.now());
+  EXPECT_EQ(compare(10, 20), "may undo, lower") << "another producer has a higher offset pending";
+}
+
+TEST(RecentRewinds, ALowerOffsetWithoutTheHeaderIsARewind) {
+  GroupHarness on;
+  const TopicPartition partition{"t", PartitionIndex(0)};
+  on.commit("g", "-", partition, 10);
+  RecentRewinds rewinds;
+  const auto is_rewind = [&](int64_t offset) {
+    const StoredGroupRecord record{
+        "g", partition, OffsetRecord{offset, -1, "", kNow.ms, std::nullopt}, std::nullopt};
+    rewinds.compare(record, on.core.find("g"), MonoTime(), kNow);
+    return rewinds.contains("g", kNow);
+  };
+  EXPECT_FALSE(is_rewind(10));
+  EXPECT_TRUE(is_rewind(9));
 }
 
 }  // namespace
