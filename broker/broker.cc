@@ -166,8 +166,9 @@ struct Broker::Parts final : public CallSource {
   ThreadPool control_thread{1, SIZE_MAX, "control"};
   ThreadPool read_threads;
   ColdReadPool cold_reads{read_threads};
-  ThreadPool heavy_threads{usable_cores(), SIZE_MAX, "heavy"};
-  LowPriorityPool heavy_pool{heavy_threads};
+  ThreadPool validation_threads{usable_cores(), SIZE_MAX, "validate"};
+  ThreadPool metadata_threads{usable_cores(), SIZE_MAX, "metadata"};
+  LowPriorityPool validation_pool{validation_threads, LowPriorityPool::kSlightly}, metadata_pool{metadata_threads};
   const Result<std::unique_ptr<RemoteThreads>> remote = RemoteThreads::open(config);  // an error fails the start
   ConnectionLimitUpdater connection_limits{pool};
   EventLoops loops;
@@ -270,7 +271,8 @@ NodePorts Broker::Parts::node_ports() {
     made.control_plane = &with_login(*control_plane_streams, coordination, peers);
   }
   made.control_pool = &control_thread;
-  made.heavy_pool = &heavy_pool;
+  made.validation_pool = &validation_pool;
+  made.metadata_pool = &metadata_pool;
   made.request_memory_bytes = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : usable_memory_bytes() / 8;
   made.open_source_streams = [this](Loop& loop, const Properties& client) { return source_streams.open(dynamic_cast<EventLoop&>(loop), client); };
   if (remote && *remote) made.remote.emplace((*remote)->ports());
@@ -496,7 +498,8 @@ void Broker::Parts::stop() {
   control_thread.stop();
   pool.stop();
   read_threads.stop();
-  heavy_threads.stop();
+  validation_threads.stop();
+  metadata_threads.stop();
   if (*remote) (*remote)->stop();
   if (page_threads) page_threads->stop();
   if (admin) admin->stop();

@@ -85,8 +85,8 @@ void handle(CallPtr call, Decoded<MetadataRequest> decoded, const Configuration&
   const MutationQuota quota(quotas, *call, kNeverStrict);
   auto answer = std::make_shared<MetadataAnswer>(std::move(call), std::move(decoded), view, identity.cluster_id, access);
   if (const ErrorCode error = answer->check(); error != ErrorCode::NONE) return answer->fail(error);
-  if (heavy.pool != nullptr && answer->all_topics() && view->partition_count() > kPartitionsOnLoopMax)
-    return MetadataAnswer::send_from(*heavy.pool, view_holder, std::move(answer));
+  if (heavy.metadata != nullptr && answer->all_topics() && view->partition_count() > kPartitionsOnLoopMax)
+    return MetadataAnswer::send_from(*heavy.metadata, view_holder, std::move(answer));
 
   std::vector<std::string_view> missing = answer->add_known();
   if (!missing.empty() && answer->may_create()) {

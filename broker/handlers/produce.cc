@@ -171,7 +171,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   std::vector<Permitted> postponed_;           // They belong to the pool while it validates them.
   size_t appending_ = 0;     // partitions whose batches are in the AppendQueue, and one for all of postponed_
   size_t waiting_ = 0;       // partitions that are not committed yet
-  Duration appending_time_;
+  Duration appending_time_, offloaded_time_;
   bool is_dropped_ = false;  // the call is kept only until its batches are appended
   bool running_ = true;      // until every batch was appended or refused
   bool watched_ = false;
@@ -355,12 +355,12 @@ void Produce::validate_postponed() {
   has_postponed_ = true;
   ++appending_;
   call_->hold_next();
-  parts_.heavy.pool->run([self = shared_from_this()]() mutable {
+  parts_.heavy.validation->run([self = shared_from_this()]() mutable {
     Loop& loop = self->loop_;
     const MonoTime began = loop.now();
     for (Permitted& each : self->postponed_) each.validation = self->validate(each, SIZE_MAX);
     loop.post([self = std::move(self), took = loop.now() - began] {
-      self->appending_time_ = self->appending_time_ + took;
+      self->offloaded_time_ = took;
       for (Permitted& each : std::exchange(self->postponed_, {})) self->enqueue(std::move(each));
       if (self->call_->throttled() == Duration()) self->call_->allow_next();
       self->end_append();
@@ -468,7 +468,7 @@ Validation Produce::validate(const Permitted& permitted, size_t decompressed_max
 
 bool Produce::validate_on_loop(Permitted& permitted) {
   const Bytes records = *outcomes_[permitted.index].records;
-  const bool may_leave = parts_.heavy.pool != nullptr;
+  const bool may_leave = parts_.heavy.validation != nullptr;
   if (may_leave) {
     if (!postponed_.empty()) return false;
     const std::optional<BatchView> first = BatchCursor(records).next();
@@ -563,7 +563,7 @@ void Produce::on_leadership_ended(size_t index) {
 void Produce::end_append() {
   if (--appending_ > 0) return;
   if (is_dropped_) return drop();
-  call_->on_work_done(appending_time_);
+  call_->on_work_done(appending_time_ + offloaded_time_, offloaded_time_);
   on_all_appended();
 }
 

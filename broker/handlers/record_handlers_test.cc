@@ -256,7 +256,7 @@ TEST_F(RecordHandlersTest, ALargeCompressedBatchIsValidatedOffTheLoop) {
     void run(Task work) override { tasks.push_back(std::move(work)); }
     std::vector<Task> tasks;
   } pool;
-  broker_->heavy_work.pool = &pool;
+  broker_->heavy_work.validation = &pool;
   const auto zeros = [](size_t bytes) {
     BatchBuilder builder({.compression = {CompressionCodec::ZSTD}});
     builder.add(1, std::nullopt, Bytes(std::vector<uint8_t>(bytes)));

@@ -395,6 +395,11 @@ void Connection::request_turn() {
   });
 }
 
+void Connection::on_work_done(Duration took, Duration offloaded) {
+  turns_.on_work_done(took, offloaded);
+  lane_.offloaded = lane_.offloaded + offloaded;
+}
+
 void Connection::take_turn() {
   turns_.begin();
   if (std::exchange(is_readable_, false)) read_turn();

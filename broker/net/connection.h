@@ -88,7 +88,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // --- Called by ConnectionCall.
   void on_outcome(std::shared_ptr<Exchange> exchange, Outcome outcome);
-  void on_work_done(Duration took) { turns_.charge(took); }
+  void on_work_done(Duration took, Duration offloaded);
   void on_hold(const Exchange& exchange);
   void on_allow(const Exchange& exchange);
   void on_parked(const std::shared_ptr<Exchange>& exchange);

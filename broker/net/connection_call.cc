@@ -22,10 +22,10 @@ void ConnectionCall::settle(Outcome outcome) {
   });
 }
 
-void ConnectionCall::on_work_done(Duration took) {
+void ConnectionCall::on_work_done(Duration took, Duration offloaded) {
   exchange_->times.handled = exchange_->loop->now();
-  if (auto connection = exchange_->connection.lock()) connection->on_work_done(took);
-  Call::on_work_done(took);
+  if (auto connection = exchange_->connection.lock()) connection->on_work_done(took, offloaded);
+  Call::on_work_done(took, offloaded);
 }
 
 void ConnectionCall::hold_next() {

@@ -36,7 +36,7 @@ class ConnectionCall final : public Call {
   std::shared_ptr<FetchMemory>& fetch_memory() override { return exchange_->context->fetch_memory; }
   std::weak_ptr<const void> connection() override { return exchange_->context; }
   Task connection_closer() override;
-  void on_work_done(Duration took) override;
+  void on_work_done(Duration took, Duration offloaded) override;
   void hold_next() override;
   void allow_next() override;
   void on_departure(Function<void(Departure)> told) override;

@@ -45,7 +45,12 @@ bool ConnectionLimits::is_full(const std::string& listener) const {
   const auto found = listeners_.find(listener);
   if (found == listeners_.end()) return false;
   if (found->second.connections >= bounds_of(listener).connections) return true;
-  return !protects(found->second) && total_ >= settings_.all.connections;
+  return !protects(found->second) && total_ - extra_ >= settings_.all.connections;
+}
+
+bool ConnectionLimits::has_room_for_extra() const {
+  MutexLock lock(mutex_);
+  return extra_ < kExtraMax;
 }
 
 bool ConnectionLimits::has_own_limit_reached(const std::string& listener) const {
@@ -81,7 +86,8 @@ bool ConnectionLimits::exceeds_ip_rate(const std::string& address, MonoTime now,
 }
 
 ConnectionLimits::Admission ConnectionLimits::admit(const std::string& listener,
-                                                    const std::string& address, MonoTime now) {
+                                                    const std::string& address, MonoTime now,
+                                                    bool is_extra) {
   Admission admission;
   MutexLock lock(mutex_);
   if (exceeds_ip_rate(address, now, admission)) return admission;
@@ -100,22 +106,25 @@ ConnectionLimits::Admission ConnectionLimits::admit(const std::string& listener,
     return admission;
   }
   ++by_address_[address];
-  ++to.connections;
+  ++(is_extra ? extra_ : to.connections);
   ++total_;
   to.accepted.record(1, now);
   admission.place.limits_ = shared_from_this();
   admission.place.listener_ = listener;
   admission.place.address_ = address;
+  admission.place.is_extra_ = is_extra;
   return admission;
 }
 
-void ConnectionLimits::leave(const std::string& listener, const std::string& address) {
+void ConnectionLimits::leave(const Place& place) {
   MutexLock lock(mutex_);
   --total_;
-  if (const auto found = listeners_.find(listener);
-      found != listeners_.end() && found->second.connections > 0)
+  const auto found = listeners_.find(place.listener_);
+  if (place.is_extra_)
+    --extra_;
+  else if (found != listeners_.end() && found->second.connections > 0)
     --found->second.connections;
-  const auto at = by_address_.find(address);
+  const auto at = by_address_.find(place.address_);
   if (--at->second == 0) by_address_.erase(at);
 }
 

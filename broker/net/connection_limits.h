@@ -27,6 +27,8 @@ namespace quokka {
 // Any thread.
 class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
  public:
+  static constexpr int64_t kExtraMax = 2000;
+
   explicit ConnectionLimits(ConnectionSettings settings) : settings_(std::move(settings)) {}
 
   // One connection's share of the counts, which go down when it is destroyed, whatever closed the connection.
@@ -36,7 +38,7 @@ class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
     Place(Place&& other) noexcept = default;
     Place& operator=(Place&& other) noexcept = delete;
     ~Place() {
-      if (limits_) limits_->leave(listener_, address_);
+      if (limits_) limits_->leave(*this);
     }
     explicit operator bool() const { return limits_ != nullptr; }
 
@@ -44,6 +46,7 @@ class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
     friend class ConnectionLimits;
     std::shared_ptr<ConnectionLimits> limits_;
     std::string listener_, address_;
+    bool is_extra_ = false;
   };
 
   struct Admission {
@@ -64,8 +67,9 @@ class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
   bool has_own_limit_reached(const std::string& listener) const EXCLUDES(mutex_);
   // True for the listener of the brokers if clients have another one.
   bool is_protected(const std::string& listener) const EXCLUDES(mutex_);
-  // Counts a connection that was accepted.
-  Admission admit(const std::string& listener, const std::string& address, MonoTime now) EXCLUDES(mutex_);
+  // Counts a connection that was accepted. An extra one was accepted beyond a limit, in case it is a broker's. It takes no client's place.
+  Admission admit(const std::string& listener, const std::string& address, MonoTime now, bool is_extra = false) EXCLUDES(mutex_);
+  bool has_room_for_extra() const EXCLUDES(mutex_);
 
   void set(ConnectionSettings settings) EXCLUDES(mutex_);
   // connection_creation_rate of an address, or of all that have none of their own. nullopt: no limit.
@@ -84,12 +88,12 @@ class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
   };
   struct OfListener {
     bool inter_broker = false;
-    int64_t connections = 0;
+    int64_t connections = 0;  // without extra ones
     Recent recent;
     ByteRate accepted{11, Duration::seconds(1)};
   };
 
-  void leave(const std::string& listener, const std::string& address) EXCLUDES(mutex_);
+  void leave(const Place& place) EXCLUDES(mutex_);
   const ConnectionBounds& bounds_of(const std::string& listener) const REQUIRES(mutex_);
   bool protects(const OfListener& listener) const REQUIRES(mutex_) { return listener.inter_broker && listeners_.size() > 1; }
   bool exceeds_ip_rate(const std::string& address, MonoTime now, Admission& refused) REQUIRES(mutex_);
@@ -99,6 +103,7 @@ class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
   std::map<std::string, OfListener> listeners_ GUARDED_BY(mutex_);
   Recent recent_ GUARDED_BY(mutex_);
   int64_t total_ GUARDED_BY(mutex_) = 0;
+  int64_t extra_ GUARDED_BY(mutex_) = 0;  // among them
   std::unordered_map<std::string, int32_t> by_address_ GUARDED_BY(mutex_);
 
   std::optional<int32_t> ip_rate_ GUARDED_BY(mutex_);

@@ -82,6 +82,21 @@ TEST_F(Limits, TheBrokersOwnListenerHasOnlyItsOwnLimits) {
   EXPECT_TRUE(limits->is_full("BROKERS")) << "clients use the same listener now";
 }
 
+TEST_F(Limits, ExtraConnectionsAreBoundedAndTakeNoPlaceOfAClient) {
+  ConnectionSettings settings;
+  settings.all.connections = 1;
+  make(settings);
+  std::vector<ConnectionLimits::Admission> extra;
+  while (limits->has_room_for_extra() && extra.size() < 10'000)
+    extra.push_back(limits->admit("BROKERS", "10.0.0.1", now, /*is_extra=*/true));
+  EXPECT_EQ(std::ssize(extra), ConnectionLimits::kExtraMax);
+  EXPECT_FALSE(limits->is_full("BROKERS"));
+  const ConnectionLimits::Admission client = limits->admit("BROKERS", "10.0.0.2", now);
+  extra.clear();
+  EXPECT_TRUE(limits->is_full("BROKERS"));
+  EXPECT_TRUE(limits->has_room_for_extra());
+}
+
 TEST_F(Limits, AListenerWithoutItsOwnLimitsHasThoseOfTheBroker) {
   ConnectionSettings settings;
   settings.all = {2, 1};

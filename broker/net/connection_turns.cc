@@ -1,5 +1,6 @@
 #include "broker/net/connection_turns.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/net/turn_queue.h"
@@ -33,7 +34,7 @@ void ConnectionTurns::request(std::optional<ApiKey> next, Task turn) {
   turn_class_ = next ? class_for(*next) : class_;
   // A client with many waiting connections gets no more time than one with a single connection.
   const int64_t weight = ++account_->waiting;
-  const Duration cost = std::exchange(cost_in(turn_class_), {});
+  const Duration cost = std::min(std::exchange(cost_in(turn_class_), {}), kCostMax);
   loop_.turns().add(turn_class_, Duration{cost.us * weight}, std::move(turn));
 }
 
@@ -69,6 +70,11 @@ void ConnectionTurns::on_begun(ApiKey api, std::string_view client_id, bool is_f
   if (!std::exchange(is_named_, true))
     account_ = accounts_.of({peer_.address, peer_.principal, std::string(client_id)});
   if (class_ == WorkClass::admin) account_->admin_api = name(api);
+}
+
+// An append that takes longer has waited for its disk, which is not the client's load.
+void ConnectionTurns::on_work_done(Duration took, Duration offloaded) {
+  charge(class_, std::min(took, offloaded + kCostMax));
 }
 
 void ConnectionTurns::charge(WorkClass kind, Duration took) {

@@ -16,6 +16,9 @@ namespace quokka {
 class ConnectionTurns {
  public:
   static constexpr Duration kTurnMax = Duration::micros(500);
+  // Costs are wall time. A stall of the disk or the process during a turn must not make that
+  // connection wait until each other one has used as much.
+  static constexpr Duration kCostMax = Duration::millis(4);
 
   // All references outlive it.
   ConnectionTurns(EventLoop& loop, ClientAccounts& accounts, const Peer& peer);
@@ -30,8 +33,8 @@ class ConnectionTurns {
   // Returns false if the request has to wait for another turn.
   bool may_begin(ApiKey api, MonoTime now) const;
   void on_begun(ApiKey api, std::string_view client_id, bool is_from_broker);
-  // A request has taken this time outside a turn, for example for its append.
-  void charge(Duration took) { charge(class_, took); }
+  // See Call::on_work_done().
+  void on_work_done(Duration took, Duration offloaded);
 
  private:
   WorkClass class_for(ApiKey api) const;

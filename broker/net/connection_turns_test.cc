@@ -38,6 +38,7 @@ class ConnectionTurnsTest : public ::testing::Test {
   void handle(CallPtr call) {
     order_.push_back(body_text(*call));
     if (call->api_key() == kControlledShutdown) call->count_as_inter_broker();
+    if (body_text(*call) == "stalled") call->on_work_done(Duration::seconds(10), {});
     const MonoTime end = call->loop().now() + Duration::millis(1);
     while (call->api_key() == kMetadata && call->loop().now() < end) {
     }
@@ -62,6 +63,15 @@ TEST_F(ConnectionTurnsTest, ABrokerAndAProducerDoNotWaitForAStormThatArrivedFirs
   });
   EXPECT_LT(position(order, "peer"), 100);
   EXPECT_LT(position(order, "producer"), 100);
+}
+
+TEST_F(ConnectionTurnsTest, AConnectionDoesNotPayForALongStall) {
+  RawClient &busy = connect(kMetadata, "busy"), &victim = connect(kMetadata, "victim");
+  const std::vector<std::string> order = order_of(202, [&] {
+    for (int i = 0; i < 200; ++i) busy.send(request(kMetadata, 1, 1, "busy"));
+    victim.send(request(kMetadata, 1, 1, "stalled") + request(kMetadata, 1, 1, "victim"));
+  });
+  EXPECT_LT(position(order, "victim"), 150);
 }
 
 TEST_F(ConnectionTurnsTest, AClientGainsNothingByFirstSendingTheRequestOfABroker) {

@@ -61,7 +61,9 @@ void Lane::remove(Connection& connection) {
 
 void Lane::sweep() {
   MonoTime now = loop.now();
-  idle_share_.measure(now);
+  ThreadTimes times = thread_times();
+  times.running = times.running + offloaded;
+  idle_share_.measure(now, times);
   if (auto loads = accounts.measure(now); loads && server.loads != nullptr) server.loads->report(this, *std::move(loads), now);
   size_t requests = 0, responses = 0;
   for_each([&](Connection& connection) {

@@ -69,9 +69,11 @@ class Lane {
   RequestMeters meters;
   ResponseMeters response_meters;
   ClientAccounts accounts;
+  Duration offloaded;  // the total time of its connections' HeavyWork, which counts as the loop's own in idle_share()
   // Any thread. Measured about once a second.
   std::atomic<size_t> requests_waiting{0};   // arrived, but no handler has them yet
   std::atomic<size_t> responses_waiting{0};  // not sent completely
+
   // All connections read into this buffer first, so that an idle connection needs none of its own.
   std::unique_ptr<uint8_t[]> scratch;
   std::shared_ptr<AppendQueue> append_queue;  // see Call::append_queue

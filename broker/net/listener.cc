@@ -162,13 +162,15 @@ bool Listener::make_room() const {
   else
     log_warn_every(kRefusalsLogged, "Listener {} does not accept new connections: {} is reached. New clients wait until others {}", settings_.name,
                    logins_->is_full(settings_.name) ? "quokka.connections.unauthenticated.max" : "max.connections",
-                   logins_->is_full(settings_.name) ? "have logged in" : "disconnect");
+                   logins_->is_full(settings_.name) ? "have logged in"
+                   : is_shared_with_brokers()       ? "disconnect, or are disconnected if that takes long, so that brokers can connect"
+                                                    : "disconnect");
   return closed.has_value();
 }
 
 // True once max.connections has kept new connections waiting for so long that a broker among them must get its chance.
 bool Listener::has_waited_for_room() {
-  if (!is_shared_with_brokers() || logins_->is_full(settings_.name)) return false;
+  if (!may_screen() || logins_->is_full(settings_.name)) return false;
   if (!full_since_) full_since_ = home_.loop.now();
   return home_.loop.now() - *full_since_ >= server_.screening_delay;
 }
@@ -259,13 +261,13 @@ int Listener::accept_one(Socket& socket, bool is_screened) {
   const bool has_own_listener = limits_->is_protected(settings_.name);
   if (is_beyond_share(fd.get(), has_own_listener)) {
     log_error_every(Duration::seconds(10),
-                    "Connection from {} on {} refused: Too many open files. Of the {} file descriptors, those that are free are reserved for "
+                    "Connection from {} on {} refused{}: Too many open files. Of the {} file descriptors, those that are free are reserved for "
                     "logs. Raise the limit (ulimit -n) or close idle clients",
-                    address.text, settings_.name, server_.open_files_max);
-    if (!is_shared_with_brokers() || is_beyond_share(fd.get(), true)) return 0;
+                    address.text, settings_.name, may_screen() ? ", unless it is a broker's" : "", server_.open_files_max);
+    if (!may_screen() || is_beyond_share(fd.get(), true)) return 0;
     is_screened = true;
   }
-  ConnectionLimits::Admission admission = limits_->admit(settings_.name, address.text, home_.loop.now());
+  ConnectionLimits::Admission admission = limits_->admit(settings_.name, address.text, home_.loop.now(), is_screened);
   if (!admission.place) home_.server.note_refusal(refusal_of(address.text, admission));
   switch (admission.kind) {
     case ConnectionLimits::Admission::Kind::too_many:

@@ -51,6 +51,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   void accept_some(Socket& socket);
   bool has_room() const;
   bool is_shared_with_brokers() const { return settings_.inter_broker && !limits_->is_protected(settings_.name); }
+  bool may_screen() const { return is_shared_with_brokers() && limits_->has_room_for_extra(); }
   bool has_waited_for_room();
   bool make_room() const;
   std::shared_ptr<void> await_login(const Peer& peer, Loop& loop, std::shared_ptr<std::weak_ptr<Connection>> connection) const;

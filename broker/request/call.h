@@ -96,8 +96,8 @@ class Call {
   }
 
   // Appends end after the handler has returned. The handler then reports the time that they took, which counts as local time and goes to the callback
-  // that set_work_account() was given. The connection's own loop only.
-  virtual void on_work_done(Duration took) {
+  // that set_work_account() was given. `offloaded` is the part of it that ran as HeavyWork. The connection's own loop only.
+  virtual void on_work_done(Duration took, Duration /*offloaded*/) {
     if (work_account_) work_account_(took);
   }
   void set_work_account(Function<void(Duration)> account) { work_account_ = std::move(account); }

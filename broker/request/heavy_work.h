@@ -5,10 +5,13 @@
 
 namespace quokka {
 
-// A connection has at most one task in the pool, because its next request waits for the result.
+// A connection has at most one task in the pools, because its next request waits for the result.
 // The RequestSubsystem owns it, and any thread may use it.
 struct HeavyWork {
-  Pool* pool = nullptr;  // Without one, the work stays on the loop.
+  // Without a pool, the work stays on the loop. There are two, so that writes never wait for
+  // metadata.
+  Pool* validation = nullptr;
+  Pool* metadata = nullptr;
 };
 
 }  // namespace quokka

@@ -10,11 +10,15 @@
 
 namespace quokka {
 
-// Lowers the CPU priority of a pool's threads. A busy thread still gets about a tenth of the time
-// of an ordinary one. Any thread may call it, and `threads` must outlive it.
+// Lowers the CPU priority of a pool's threads. Any thread may call it, and `threads` must outlive
+// it.
 class LowPriorityPool final : public Pool {
  public:
-  explicit LowPriorityPool(Pool& threads) : threads_(threads) {}
+  // Nice values, with which a busy thread gets half or a tenth of the time of an ordinary one.
+  static constexpr int kSlightly = 3, kMuch = 10;
+
+  explicit LowPriorityPool(Pool& threads, int lower_by = kMuch)
+      : threads_(threads), nice_(getpriority(PRIO_PROCESS, 0) + lower_by) {}
 
   void run(Task work) override {
     threads_.run([this, work = std::move(work)]() mutable {
@@ -25,7 +29,7 @@ class LowPriorityPool final : public Pool {
 
  private:
   Pool& threads_;
-  const int nice_ = getpriority(PRIO_PROCESS, 0) + 10;
+  const int nice_;
 };
 
 }  // namespace quokka

@@ -97,7 +97,8 @@ struct NodePorts {
   // The value of queued.max.request.bytes that is in effect. The responses of links may use half as much.
   int64_t request_memory_bytes = int64_t{1} << 30;
   // See HeavyWork.
-  Pool* heavy_pool = nullptr;
+  Pool* validation_pool = nullptr;
+  Pool* metadata_pool = nullptr;
 };
 
 }  // namespace quokka

@@ -170,7 +170,7 @@ void MetadataAnswer::send_from(Pool& pool, const ViewHolder& views, std::shared_
     CallPtr call = std::move(answer->call_);
     answer.reset();
     loop.post([call = std::move(call), encoded = std::move(encoded), took = loop.now() - began]() mutable {
-      call->on_work_done(took);
+      call->on_work_done(took, took);
       if (!encoded) return call->close(encoded.error().message);
       call->answer({*std::move(encoded), {}});
     });
