@@ -6,6 +6,7 @@ from functools import partial
 from .cluster import Cluster, Topic
 from .loads import Job, Load
 from .rules import Figures
+from .servers import wait_until
 
 RATE = 300
 STEADY = Topic(6, replicas=3, label="steady")
@@ -26,10 +27,14 @@ def _beside(storm: str, is_tls: bool, job: Job) -> Figures:
     steady = partial(cluster.measure, "end-to-end-replicated", topic=STEADY.name, rate=RATE)
     steady(seconds=1)
     suspicions = _suspicions(cluster)
+    ends = partial(cluster.run_tool, "kafka-get-offsets", "--topic", STEADY.name)
+    before = ends().split()
     with ThreadPoolExecutor() as threads:
-        stormed = threads.submit(cluster.measure, storm, seconds=job.seconds + 1, **options)
-        beside = steady(seconds=job.seconds)
-        storm_rate = stormed.result()["requests_per_second"]
+        producer = threads.submit(steady, seconds=job.seconds)
+        # A producer that connects during the storm waits like any new connection.
+        wait_until(lambda: set(before).isdisjoint(ends().split()), "a write to each partition")
+        storm_rate = cluster.measure(storm, seconds=job.seconds, **options)["requests_per_second"]
+        beside = producer.result()
     return {
         "p99_ms": beside["produce_p99_ms"],
         "requests_per_second": storm_rate,
