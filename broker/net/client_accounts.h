@@ -1,4 +1,4 @@
-// Measures how much of one event loop's time each client uses. PURE.
+// Measures how much of one event loop's time each client uses.
 #pragma once
 
 #include <array>

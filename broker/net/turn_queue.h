@@ -1,4 +1,4 @@
-// Decides which connection an event loop serves next. PURE.
+// Decides which connection an event loop serves next.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// The classes among which an event loop divides its time. PURE.
+// The classes among which an event loop divides its time.
 #pragma once
 
 #include <cstddef>
