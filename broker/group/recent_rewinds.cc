@@ -28,9 +28,14 @@ void RecentRewinds::apply(const std::string& group, std::span<const HeaderView> 
 void RecentRewinds::compare(const StoredGroupRecord& record, const Group* group, MonoTime now,
                             WallTime wall) {
   if (group == nullptr || !record.partition || !record.offset) return;
-  const auto committed = group->offsets.find(*record.partition);
-  if (committed == group->offsets.end()) return;
-  if (record.offset->offset >= committed->second.record.offset) return;
+  const auto has_higher = [&](const Group::Offsets& known) {
+    const auto found = known.find(*record.partition);
+    return found != known.end() && found->second.record.offset > record.offset->offset;
+  };
+  if (!has_higher(group->offsets) &&
+      std::ranges::none_of(group->open_offsets,
+                           [&](const auto& pending) { return has_higher(pending.second); }))
+    return;
   WallTime& known = rewound_at_.update(record.group, now);
   // Old clients choose the timestamp, so it can be in the future.
   known.ms = std::max(known.ms, std::min(record.offset->commit_timestamp_ms, wall.ms));

@@ -69,6 +69,10 @@ TEST(RecentRewinds, ALowerOffsetWithoutTheHeaderIsARewind) {
   };
   EXPECT_FALSE(is_rewind(10));
   EXPECT_TRUE(is_rewind(9));
+  rewinds = {};
+  on.core.apply({"g", partition, OffsetRecord{20, -1, "", 0, std::nullopt}, std::nullopt},
+                Offset(1000), ProducerId(7), on.now());
+  EXPECT_TRUE(is_rewind(15)) << "it is below a pending offset";
 }
 
 }  // namespace
