@@ -38,8 +38,8 @@ class ConnectionTurnsTest : public ::testing::Test {
   void handle(CallPtr call) {
     order_.push_back(body_text(*call));
     if (call->api_key() == kControlledShutdown) call->count_as_inter_broker();
-    if (body_text(*call) == "stalled") call->on_work_done(Duration::seconds(10), {});
-    const MonoTime end = call->loop().now() + Duration::millis(1);
+    const Duration work = Duration::millis(order_.back() == "stalled" ? 400 : 1);
+    const MonoTime end = call->loop().now() + work;
     while (call->api_key() == kMetadata && call->loop().now() < end) {
     }
     call->answer(text_response(""));

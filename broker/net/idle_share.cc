@@ -26,11 +26,13 @@ ThreadTimes thread_times(const std::string& schedstat) {
   return times;
 }
 
-void IdleShare::measure(MonoTime now, const ThreadTimes& times) {
+double IdleShare::measure(MonoTime now, const ThreadTimes& times) {
   const int64_t elapsed_us = now.us - measured_at_us_;
+  double cpu_share = 0;
   if (measured_at_us_ >= 0 && elapsed_us > 0) {
     int64_t busy_us = times.running.us - previous_.running.us;
     if (times.waiting && previous_.waiting) busy_us += times.waiting->us - previous_.waiting->us;
+    cpu_share = static_cast<double>(busy_us) / static_cast<double>(elapsed_us);
     busy_us = std::clamp<int64_t>(std::max(busy_us, elapsed_us - interval_.us), 0, elapsed_us);
     const double idle = 1 - static_cast<double>(busy_us) / static_cast<double>(elapsed_us);
     const double added = 1 - weight_left_after(elapsed_us);
@@ -39,6 +41,7 @@ void IdleShare::measure(MonoTime now, const ThreadTimes& times) {
   }
   measured_at_us_ = now.us;
   previous_ = times;
+  return cpu_share;
 }
 
 double IdleShare::mean(MonoTime now) const {

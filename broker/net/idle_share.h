@@ -28,8 +28,9 @@ class IdleShare {
   // `interval` is the time between two calls of measure() on a loop that is not blocked.
   explicit IdleShare(Duration interval) : interval_(interval) {}
 
-  // Adds the time since the previous call. Only the measured thread may call it.
-  void measure(MonoTime now, const ThreadTimes& times = thread_times());
+  // Adds the time since the previous call, and returns the share of it in which the thread ran or
+  // waited for a CPU. Only the measured thread may call it.
+  double measure(MonoTime now, const ThreadTimes& times = thread_times());
   // Any thread. Returns the mean, from 0 to 1.
   double mean(MonoTime now) const;
 

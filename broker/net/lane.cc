@@ -63,8 +63,9 @@ void Lane::sweep() {
   MonoTime now = loop.now();
   ThreadTimes times = thread_times();
   times.running = times.running + offloaded;
-  idle_share_.measure(now, times);
-  if (auto loads = accounts.measure(now); loads && server.loads != nullptr) server.loads->report(this, *std::move(loads), now);
+  // Accounts have wall time, and a loop that waits for a slow disk is not the fault of a client.
+  const bool needs_cpu = idle_share_.measure(now, times) >= ClientAccounts::kSaturatedShare / 2;
+  if (auto loads = accounts.measure(now); loads && needs_cpu && server.loads != nullptr) server.loads->report(this, *std::move(loads), now);
   size_t requests = 0, responses = 0;
   for_each([&](Connection& connection) {
     connection.check_deadlines(now);

@@ -59,6 +59,11 @@ Refusal refusal_of(const std::string& address, const ConnectionLimits::Admission
           "Have the client keep its connections, or raise connection_creation_rate (kafka-configs.sh, entity type ips)."};
 }
 
+bool has_backlog(int listening) {
+  pollfd waiting{listening, POLLIN, 0};
+  return ::poll(&waiting, 1, 0) != 0;
+}
+
 }  // namespace
 
 struct Listener::Socket {
@@ -188,10 +193,8 @@ void Listener::accept_some(Socket& socket) {
     // Those that wait in the backlog are not refused: they get their turn later.
     bool is_screened = false;
     const bool is_full = !has_room();
-    if (!is_full) full_since_.reset();
     if (is_full || screened_->is_full(settings_.name)) {
-      pollfd waiting{socket.acceptor.native_handle(), POLLIN, 0};
-      if (::poll(&waiting, 1, 0) == 0) return wait(socket);
+      if (!has_backlog(socket.acceptor.native_handle())) return wait(socket);
       if (screened_->is_full(settings_.name) && !screened_->close_oldest(settings_.name, home_.loop.now())) return pause_for_limit(socket, kRetry);
       is_screened = is_full && !make_room();
       if (is_screened && !has_waited_for_room()) return pause_for_limit(socket, kRetry);
@@ -199,6 +202,8 @@ void Listener::accept_some(Socket& socket) {
     if (accepts_again_at_ > MonoTime())
       if (const Duration pause = accepts_again_at_ - home_.loop.now(); pause > Duration()) return pause_for_limit(socket, pause);
     const int failed = accept_one(socket, is_screened);
+    // A place that becomes free now and then does not help a broker at the end of the backlog.
+    if (full_since_ && !is_screened && !has_backlog(socket.acceptor.native_handle())) full_since_.reset();
     if (failed == 0) continue;
     switch (judge_accept(failed)) {
       case AcceptFailure::none_waits:

@@ -53,6 +53,8 @@ Task TurnQueue::take() {
 }
 
 void TurnQueue::on_ended(Duration took) {
+  // A longer turn was stalled, and its class must not wait many times as long for that.
+  took = std::min(took, Duration::millis(20));
   classes_[running_].used += std::max<int64_t>(took.us, 1) << running_;
 }
 
