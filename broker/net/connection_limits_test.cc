@@ -86,6 +86,7 @@ TEST_F(Limits, ExtraConnectionsAreBoundedAndTakeNoPlaceOfAClient) {
   ConnectionSettings settings;
   settings.all.connections = 1;
   make(settings);
+  limits->remove_listener("CLIENTS");
   std::vector<ConnectionLimits::Admission> extra;
   while (limits->has_room_for_extra() && extra.size() < 10'000)
     extra.push_back(limits->admit("BROKERS", "10.0.0.1", now, /*is_extra=*/true));
