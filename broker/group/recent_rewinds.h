@@ -12,8 +12,8 @@ namespace quokka {
 
 // If a group's offsets have only risen, a late copy of an earlier commit cannot be above them.
 // After a rewind, each offset record of the group has a header with the time of that rewind, so
-// that later coordinators know it however the log was compacted. A GroupShard owns one for each
-// load, and calls it on its loop.
+// that later coordinators know it however the log was compacted. A GroupShard owns it, calls it
+// on its loop, and rebuilds it from the log whenever it becomes the coordinator.
 class RecentRewinds {
  public:
   // `entry` is an offset or its tombstone that is about to be appended.

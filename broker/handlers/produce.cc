@@ -1,8 +1,8 @@
 // Produce (key 0), versions 0-11: appends batches to partitions that this broker leads.
 //
 // Each partition's batch is checked in the order of arrival, on the connection's loop or, if that takes long, as HeavyWork.
-// The batches of all requests that arrived together on
-// that loop are appended with one write for each partition (AppendQueue). With acks 0 nothing is answered (a failed partition closes the connection, the
+// The batches of all requests that arrived together on that loop are appended with one write for each partition (AppendQueue).
+// With acks 0 nothing is answered (a failed partition closes the connection, the
 // only sign a client gets), with acks 1 the answer follows at once (but see AckHold), with acks -1 when every partition is committed or the time-out has passed. What
 // was appended and not committed (in time) is answered with its offset beside the error. Throttle times are 0.
 //
@@ -350,7 +350,7 @@ void Produce::append_all() {
   if (appending_ == 0) on_all_appended();
 }
 
-// Later requests of the connection wait, so that its batches keep their order.
+// Validates `postponed_` on the pool. The connection's later requests are held until these batches are queued, so that appends keep their order.
 void Produce::validate_postponed() {
   has_postponed_ = true;
   ++appending_;

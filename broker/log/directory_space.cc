@@ -53,7 +53,6 @@ void DirectorySpace::on_failed_write(const Error& error) {
   update_level();
 }
 
-// If the call fails, the next read or write takes the directory offline.
 void DirectorySpace::on_appended(Disk& disk, int64_t bytes) {
   // While the next level is far away, each loop subtracts its bytes in large steps.
   constexpr int64_t kStepBytes = 4 << 20, kFarBytes = 4 * kStepBytes * int64_t{kLoopSlots};
@@ -65,6 +64,7 @@ void DirectorySpace::on_appended(Disk& disk, int64_t bytes) {
   if (unmeasured_bytes_max_.fetch_sub(step, std::memory_order_relaxed) <= step) measure(disk);
 }
 
+// If the call fails, the next read or write takes the directory offline.
 void DirectorySpace::measure(Disk& disk) {
   const Result<DiskSpace> measured = disk.space(path_);
   if (!measured) return;

@@ -18,11 +18,11 @@ class ClientAccounts {
   // The loop counts as saturated once its turns have taken this share of the time for so long.
   static constexpr double kSaturatedShare = 0.6;
   static constexpr Duration kSaturatedFor = Duration::seconds(3);
-  // Clients choose their ids, so further clients share the account of their address.
+  // Clients choose their own ids. Beyond this many accounts, clients are counted by address.
   static constexpr size_t kAccountsMax = 10'000;
   static constexpr size_t kClientIdBytesMax = 200;
 
-  // The connections of one client share it.
+  // The loop time that all connections of one client have used in the current interval.
   struct Account {
     int64_t waiting = 0;  // connections that have asked for a turn
     std::array<Duration, kWorkClasses> used{};

@@ -138,7 +138,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void discard_readable();
 
   // --- Requests and answers
-  // All work waits for a turn (TurnQueue). Responses that become ready meanwhile leave together.
+  // Queues the connection in its loop's TurnQueue. It reads, starts requests and sends all ready responses when its turn comes.
   void request_turn();
   void take_turn();
   // Passes requests on as far as the turn allows, sends responses, and waits for further bytes.

@@ -103,7 +103,7 @@ class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
   std::map<std::string, OfListener> listeners_ GUARDED_BY(mutex_);
   Recent recent_ GUARDED_BY(mutex_);
   int64_t total_ GUARDED_BY(mutex_) = 0;
-  int64_t extra_ GUARDED_BY(mutex_) = 0;  // among them
+  int64_t extra_ GUARDED_BY(mutex_) = 0;  // the part of total_ that was accepted beyond a limit
   std::unordered_map<std::string, int32_t> by_address_ GUARDED_BY(mutex_);
 
   std::optional<int32_t> ip_rate_ GUARDED_BY(mutex_);

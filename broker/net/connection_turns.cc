@@ -14,7 +14,7 @@ ConnectionTurns::ConnectionTurns(EventLoop& loop, ClientAccounts& accounts, cons
       account_(accounts.of({peer.address, "", ""})),
       // A broker must not wait for the handshakes of clients on other listeners.
       class_(peer.has_own_listener ? WorkClass::admin : WorkClass::handshake) {
-  // New connections must not pass those whose handshake has begun, which takes about this long.
+  // The initial cost is about one handshake, so that new connections wait behind unfinished ones.
   cost_in(class_) = Duration::millis(1);
 }
 
@@ -22,8 +22,8 @@ WorkClass ConnectionTurns::class_for(ApiKey api) const {
   const WorkClass wanted = work_class_of(api);
   if (wanted == WorkClass::handshake)
     return class_ == WorkClass::broker ? WorkClass::admin : class_;
-  // Who has sent a request is known only afterwards. So a client gains nothing by sending a
-  // broker's request once, and other requests behind it.
+  // The sender is authorized only while a request is handled, so the previous request decides.
+  // Precedence never carries over to Produce or admin requests, which any client could send next.
   const bool may_be_brokers = wanted == WorkClass::records && api != ApiKey::PRODUCE;
   return may_be_brokers && class_ == WorkClass::broker ? WorkClass::broker : wanted;
 }
@@ -72,7 +72,7 @@ void ConnectionTurns::on_begun(ApiKey api, std::string_view client_id, bool is_f
   if (class_ == WorkClass::admin) account_->admin_api = name(api);
 }
 
-// An append that takes longer has waited for its disk, which is not the client's load.
+// An append that takes longer than kCostMax has waited for its disk, so the rest is not charged.
 void ConnectionTurns::on_work_done(Duration took, Duration offloaded) {
   charge(class_, std::min(took, offloaded + kCostMax));
 }

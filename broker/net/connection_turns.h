@@ -11,7 +11,7 @@
 
 namespace quokka {
 
-// It decides in which class and at which cost the connection waits, and how many requests one turn
+// Decides in which WorkClass and at which cost a connection waits, and how many requests one turn
 // may begin. The Connection owns it, and calls it on its loop.
 class ConnectionTurns {
  public:
@@ -45,7 +45,7 @@ class ConnectionTurns {
   ClientAccounts& accounts_;
   const Peer& peer_;
   std::shared_ptr<ClientAccounts::Account> account_;
-  bool is_named_ = false;  // The account is no longer that of the address.
+  bool is_named_ = false;  // `account_` is by principal and client id, not only by address.
   WorkClass class_;        // of the latest request
   // The time used in each class since a turn was last requested there. It is kept by class, so that
   // a cheap request cannot pay for an expensive one.

@@ -27,7 +27,7 @@ void TurnQueue::add_last(WorkClass kind, Task turn) {
 }
 
 void TurnQueue::push(Class& to, int64_t due, Task turn) {
-  // A class saves no time while it is idle.
+  // An idle class earns no credit that it could later use to exclude the others.
   if (to.heap.empty()) to.used = std::max(to.used, least_used_);
   to.last_due = std::max(to.last_due, due);
   to.heap.push_back({due, next_number_++, std::move(turn)});

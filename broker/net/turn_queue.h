@@ -19,7 +19,7 @@ namespace quokka {
 class TurnQueue {
  public:
   void add(WorkClass kind, Duration cost, Task turn);
-  // The turn waits for all that are in its class now.
+  // Queues a turn behind all turns that wait in its class now, to measure or share their delay.
   void add_last(WorkClass kind, Task turn);
   bool empty() const { return waiting_ == 0; }
 

@@ -27,6 +27,7 @@ struct ClientLoad {
   int64_t connections = 0;
 
   double total() const;
+  // Returns the class in which the client has used the most time.
   WorkClass main_class() const;
 };
 

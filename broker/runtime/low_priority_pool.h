@@ -1,4 +1,4 @@
-// Runs work that can wait, while producers cannot.
+// Runs background work with a lower CPU priority than the event loops.
 #pragma once
 
 #include <sys/resource.h>

@@ -96,7 +96,7 @@ struct NodePorts {
   std::function<Result<std::unique_ptr<Streams>>(Loop& loop, const Properties& security)> open_source_streams = nullptr;
   // The value of queued.max.request.bytes that is in effect. The responses of links may use half as much.
   int64_t request_memory_bytes = int64_t{1} << 30;
-  // See HeavyWork.
+  // They validate large produce requests, and build large Metadata responses (HeavyWork).
   Pool* validation_pool = nullptr;
   Pool* metadata_pool = nullptr;
 };
