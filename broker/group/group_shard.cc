@@ -286,7 +286,7 @@ void GroupShard::append(const GroupWrite& write, Journal::Done done) {
   const WallTime time = loop_.wall_now();
   for (const StoredGroupRecord& record : write.records) {
     entries.push_back(encode_group_record(record, has_static_members_));
-    if (record.partition) rewinds_.annotate(entries.back(), record.group, write.rewinds || !record.offset, time);
+    if (write.transaction) rewinds_.annotate(entries.back(), record.group, write.rewinds, time);
   }
   Journal::Terms terms;
   if (write.is_offset_commit) terms.base_sequence = 0;
@@ -353,8 +353,7 @@ void GroupShard::apply(const JournalRecord& record) {
   if (!decoded) {
     log_error("Ignoring a record of {}: the record at offset {} cannot be loaded: {}", partition_, record.batch_offset, decoded.error().message);
   } else if (*decoded && !session_ledger_.apply(**decoded, record.headers)) {
-    rewinds_.apply((*decoded)->group, record.headers, loop_.now());
-    rewinds_.compare(**decoded, core_.find((*decoded)->group), loop_.now(), loop_.wall_now());
+    rewinds_.apply(record, **decoded, core_.find((*decoded)->group), loop_.now(), loop_.wall_now());
     core_.apply(**decoded, record.batch_offset, record.transaction, now());
   }
 }

@@ -1,7 +1,6 @@
 // Remembers which groups have lowered or deleted an offset while a request can still be late.
 #pragma once
 
-#include <span>
 #include <string>
 
 #include "broker/group/group.h"
@@ -11,18 +10,17 @@
 namespace quokka {
 
 // If a group's offsets have only risen, a late copy of an earlier commit cannot be above them.
-// After a rewind, each offset record of the group has a header with the time of that rewind, so
-// that later coordinators know it however the log was compacted. A GroupShard owns it, calls it
-// on its loop, and rebuilds it from the log whenever it becomes the coordinator.
+// Compaction can hide a rewind, and a Kafka coordinator does not record one. Each transactional
+// offset therefore has a header with the time of the last rewind, and the first record of an offset
+// counts as a rewind unless it has that header. A GroupShard owns this class, calls it on its loop,
+// and rebuilds it from the log whenever it becomes the coordinator.
 class RecentRewinds {
  public:
-  // `entry` is an offset or its tombstone that is about to be appended.
+  // `entry` is a transactional offset that is about to be appended.
   void annotate(JournalEntry& entry, const std::string& group, bool is_rewind, WallTime now) const;
-  // The record with these headers is in the log.
-  void apply(const std::string& group, std::span<const HeaderView> headers, MonoTime now);
-  // Kafka and releases up to 0.4.0 write no header, so this notices a loaded record that lowers an
-  // offset. `group` is its state before the record, or nullptr.
-  void compare(const StoredGroupRecord& record, const Group* group, MonoTime now, WallTime wall);
+  // Call this for each record in log order. `group` is its state before the record, or nullptr.
+  void apply(const JournalRecord& stored, const StoredGroupRecord& record, const Group* group,
+             MonoTime now, WallTime wall);
   bool contains(const std::string& group, WallTime now) const;
 
  private:

@@ -10,24 +10,34 @@ namespace {
 
 constexpr WallTime kNow{1'700'000'000'000};
 
-JournalEntry write(RecentRewinds& rewinds, bool is_rewind, WallTime now) {
-  JournalEntry entry;
-  rewinds.annotate(entry, "g", is_rewind, now);
-  rewinds.apply("g", entry.header_views(), MonoTime());
-  return entry;
+constexpr WallTime kLastMoment{kNow.ms + kRequestDelayMax.to_millis()};
+constexpr WallTime kTooLate{kLastMoment.ms + 1};
+
+// Applies an offset of the group "g", or its tombstone, that was written at kNow.
+void apply_offset(RecentRewinds& rewinds, const JournalEntry& entry, std::optional<int64_t> offset,
+                  const Group* group, WallTime now) {
+  StoredGroupRecord record{"g", TopicPartition{"t", PartitionIndex(0)}, std::nullopt, std::nullopt};
+  if (offset) record.offset = OffsetRecord{*offset, -1, "", 0, std::nullopt};
+  rewinds.apply({{}, std::nullopt, Offset(0), ProducerId(), entry.header_views(), kNow}, record,
+                group, MonoTime(), now);
 }
 
-TEST(RecentRewinds, EveryRecordOfTheNextHourTellsANewCoordinator) {
-  RecentRewinds rewinds, loaded;
-  EXPECT_TRUE(write(rewinds, false, kNow).headers.empty());
-  write(rewinds, true, kNow);
-  const WallTime last{kNow.ms + kRequestDelayMax.to_millis()}, later{last.ms + 1};
-  const JournalEntry after_compaction = write(rewinds, false, last);
-  loaded.apply("g", after_compaction.header_views(), MonoTime());
-  EXPECT_TRUE(loaded.contains("g", last));
-  EXPECT_FALSE(loaded.contains("other", last));
-  EXPECT_FALSE(loaded.contains("g", later));
-  EXPECT_TRUE(write(rewinds, false, later).headers.empty());
+// Returns what a new coordinator knows if compaction has left only the next transactional offset.
+RecentRewinds hand_over(const RecentRewinds& rewinds, bool is_rewind, WallTime now) {
+  JournalEntry entry;
+  rewinds.annotate(entry, "g", is_rewind, now);
+  RecentRewinds loaded;
+  apply_offset(loaded, entry, 10, nullptr, now);
+  return loaded;
+}
+
+TEST(RecentRewinds, EveryTransactionalOffsetOfTheNextHourTellsANewCoordinator) {
+  EXPECT_FALSE(hand_over({}, false, kNow).contains("g", kNow));
+  const RecentRewinds loaded = hand_over(hand_over({}, true, kNow), false, kLastMoment);
+  EXPECT_TRUE(loaded.contains("g", kLastMoment));
+  EXPECT_FALSE(loaded.contains("other", kLastMoment));
+  EXPECT_FALSE(loaded.contains("g", kTooLate));
+  EXPECT_FALSE(hand_over(loaded, false, kTooLate).contains("g", kTooLate));
 }
 
 TEST(RecentRewinds, ACommitIsComparedWithCommittedAndPendingOffsets) {
@@ -56,20 +66,22 @@ TEST(RecentRewinds, ACommitIsComparedWithCommittedAndPendingOffsets) {
   EXPECT_EQ(compare(10, 20), "may undo, lower") << "another producer has a higher offset pending";
 }
 
-TEST(RecentRewinds, ALowerOffsetWithoutTheHeaderIsARewind) {
+TEST(RecentRewinds, ARecordWithoutTheHeaderIsARewindUnlessTheLogShowsThatItRises) {
   GroupHarness on;
   const TopicPartition partition{"t", PartitionIndex(0)};
-  on.commit("g", "-", partition, 10);
-  RecentRewinds rewinds;
-  const auto is_rewind = [&](int64_t offset) {
-    const StoredGroupRecord record{
-        "g", partition, OffsetRecord{offset, -1, "", kNow.ms, std::nullopt}, std::nullopt};
-    rewinds.compare(record, on.core.find("g"), MonoTime(), kNow);
-    return rewinds.contains("g", kNow);
+  const auto is_rewind = [&](std::optional<int64_t> offset, WallTime now = kNow) {
+    RecentRewinds rewinds;
+    apply_offset(rewinds, {}, offset, on.core.find("g"), now);
+    return rewinds.contains("g", now);
   };
+  EXPECT_TRUE(is_rewind(10)) << "compaction may have removed a higher offset";
+  EXPECT_TRUE(is_rewind(10, kLastMoment));
+  EXPECT_FALSE(is_rewind(10, kTooLate));
+  on.commit("g", "-", partition, 10);
   EXPECT_FALSE(is_rewind(10));
   EXPECT_TRUE(is_rewind(9));
-  rewinds = {};
+  EXPECT_TRUE(is_rewind(std::nullopt));
+  EXPECT_FALSE(is_rewind(std::nullopt, kTooLate));
   on.core.apply({"g", partition, OffsetRecord{20, -1, "", 0, std::nullopt}, std::nullopt},
                 Offset(1000), ProducerId(7), on.now());
   EXPECT_TRUE(is_rewind(15)) << "it is below a pending offset";

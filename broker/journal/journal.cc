@@ -130,7 +130,7 @@ void Journal::apply_batch(Bytes bytes, Offset from) {
     while (messages.next(message)) {
       if (message.offset < from) continue;
       ++records_loaded_;
-      if (message.key) state_.apply({*message.key, message.value, message.offset, ProducerId()});
+      if (message.key) state_.apply({*message.key, message.value, message.offset, ProducerId(), {}, {message.timestamp_ms}});
     }
     if (messages.error())
       log_error("Ignoring corrupt messages of {}: the entry at offset {} is damaged: {}", settings_.partition, batch.base_offset(),
@@ -153,7 +153,8 @@ void Journal::apply_batch(Bytes bytes, Offset from) {
     if (!record.key) continue;
     headers.clear();
     for (HeaderCursor cursor = record.headers(); const std::optional<HeaderView> header = cursor.next();) headers.push_back(*header);
-    state_.apply({*record.key, record.value, *batch_offset, batch.is_transactional() ? batch.producer_id() : ProducerId(), headers});
+    state_.apply({*record.key, record.value, *batch_offset, batch.is_transactional() ? batch.producer_id() : ProducerId(), headers,
+                  {record.timestamp_ms}});
   }
   if (!records.ok())
     log_error("Ignoring corrupt records of {}: the batch at offset {} is damaged: {}", settings_.partition, batch.base_offset(), records.error());
@@ -214,7 +215,8 @@ void Journal::append(const std::vector<JournalEntry>& entries, const Terms& term
   for (const JournalEntry& entry : entries) builder.add(now_ms, Bytes(entry.key), value_of(entry), entry.header_views());
   write(builder.build(), terms.guard,
         [&](Offset base) {
-          for (const JournalEntry& entry : entries) state_.apply({Bytes(entry.key), value_of(entry), base, terms.transaction, entry.header_views()});
+          for (const JournalEntry& entry : entries)
+            state_.apply({Bytes(entry.key), value_of(entry), base, terms.transaction, entry.header_views(), {now_ms}});
         },
         std::move(done));
 }

@@ -35,6 +35,7 @@ struct JournalRecord {
   Offset batch_offset;         // of the first record of its batch
   ProducerId transaction;      // the producer whose open transaction it belongs to; -1 none
   std::span<const HeaderView> headers{};
+  WallTime time{};  // The coordinator's clock when it wrote the record.
 };
 
 // One record to be written.

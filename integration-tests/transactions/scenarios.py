@@ -199,7 +199,7 @@ def move_group_coordinators(setup: Setup, broker: int) -> None:
     wait_until(lambda: set(leaders().values()) == {broker}, "the coordinators to move")
 
 
-def test_returning_coordinator(scenario: Scenario) -> None:
+def test_returning_coordinator(scenario: Scenario, deletes_group: bool) -> None:
     """Copies of committed offsets reach their coordinator in its next term, after a rewind."""
     scenario.check_offset()
     move_group_coordinators(scenario.setup, 1)
@@ -211,6 +211,10 @@ def test_returning_coordinator(scenario: Scenario) -> None:
         wait_until(lambda: len(stall.requests) >= 2, "a repetition on the same connection")
         move_group_coordinators(scenario.setup, 2)
         sent.result()
+    if deletes_group:
+        scenario.committed = [100]
+        scenario.check_offset()
+        scenario.setup.admin.delete_consumer_groups([scenario.name])[scenario.name].result()
     scenario.run("begin offsets commit begin offsets", 5)
     move_group_coordinators(scenario.setup, 1)
     with scenario.consumer() as consumer:
@@ -249,8 +253,9 @@ def test_two_old_connections(scenario: Scenario) -> None:
 
 
 def test_moving_coordinator(scenario: Scenario) -> None:
-    """Both tests move all coordinators, so they cannot run at the same time."""
-    test_returning_coordinator(scenario)
+    """These tests move all coordinators, so they cannot run at the same time."""
+    test_returning_coordinator(scenario, False)
+    test_returning_coordinator(Scenario(scenario.setup, f"{scenario.name}.1", [[1], [2]]), True)
     test_two_old_connections(Scenario(scenario.setup, f"{scenario.name}.2", [[1], [2]]))
 
 
