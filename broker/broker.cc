@@ -168,7 +168,8 @@ struct Broker::Parts final : public CallSource {
   ColdReadPool cold_reads{read_threads};
   ThreadPool validation_threads{usable_cores(), SIZE_MAX, "validate"};
   ThreadPool metadata_threads{usable_cores(), SIZE_MAX, "metadata"};
-  LowPriorityPool validation_pool{validation_threads, LowPriorityPool::kSlightly}, metadata_pool{metadata_threads};
+  ThreadPool expansion_threads{usable_cores(), SIZE_MAX, "expand"};
+  LowPriorityPool validation_pool{validation_threads, LowPriorityPool::kSlightly}, metadata_pool{metadata_threads}, expansion_pool{expansion_threads};
   const Result<std::unique_ptr<RemoteThreads>> remote = RemoteThreads::open(config);  // an error fails the start
   ConnectionLimitUpdater connection_limits{pool};
   EventLoops loops;
@@ -271,8 +272,7 @@ NodePorts Broker::Parts::node_ports() {
     made.control_plane = &with_login(*control_plane_streams, coordination, peers);
   }
   made.control_pool = &control_thread;
-  made.validation_pool = &validation_pool;
-  made.metadata_pool = &metadata_pool;
+  made.heavy_work = {&validation_pool, &metadata_pool, &expansion_pool};
   made.request_memory_bytes = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : usable_memory_bytes() / 8;
   made.open_source_streams = [this](Loop& loop, const Properties& client) { return source_streams.open(dynamic_cast<EventLoop&>(loop), client); };
   if (remote && *remote) made.remote.emplace((*remote)->ports());
@@ -499,6 +499,7 @@ void Broker::Parts::stop() {
   pool.stop();
   read_threads.stop();
   validation_threads.stop();
+  expansion_threads.stop();
   metadata_threads.stop();
   if (*remote) (*remote)->stop();
   if (page_threads) page_threads->stop();

@@ -176,6 +176,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   bool running_ = true;      // until every batch was appended or refused
   bool watched_ = false;
   bool has_postponed_ = false;
+  bool expands_ = false;  // A batch has decompressed to much more than its size suggested.
   Loop::TimerId timer_ = 0;
 };
 
@@ -355,7 +356,7 @@ void Produce::validate_postponed() {
   has_postponed_ = true;
   ++appending_;
   call_->hold_next();
-  parts_.heavy.validation->run([self = shared_from_this()]() mutable {
+  (expands_ ? parts_.heavy.expansion : parts_.heavy.validation)->run([self = shared_from_this()]() mutable {
     Loop& loop = self->loop_;
     const MonoTime began = loop.now();
     for (Permitted& each : self->postponed_) each.validation = self->validate(each, SIZE_MAX);
@@ -485,6 +486,8 @@ bool Produce::validate_on_loop(Permitted& permitted) {
   const auto* refused = std::get_if<AppendRefused>(&*permitted.validation);
   if (!may_leave || refused == nullptr || refused->code != ErrorCode::MESSAGE_TOO_LARGE) return true;
   decompressed_ = before;
+  // The limit for recompression is so low that ordinary batches exceed it.
+  expands_ = !will_recompress;
   return false;
 }
 

@@ -1,6 +1,8 @@
 // Produce, Fetch and ListOffsets at a broker that leads one partition.
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "broker/disk/testing/holding_loop.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
@@ -255,8 +257,8 @@ TEST_F(RecordHandlersTest, ALargeCompressedBatchIsValidatedOffTheLoop) {
   struct HeldPool final : Pool {
     void run(Task work) override { tasks.push_back(std::move(work)); }
     std::vector<Task> tasks;
-  } pool;
-  broker_->heavy_work.validation = &pool;
+  } pool, validation;
+  broker_->heavy_work = {.validation = &validation, .expansion = &pool};
   const auto zeros = [](size_t bytes) {
     BatchBuilder builder({.compression = {CompressionCodec::ZSTD}});
     builder.add(1, std::nullopt, Bytes(std::vector<uint8_t>(bytes)));
@@ -275,6 +277,17 @@ TEST_F(RecordHandlersTest, ALargeCompressedBatchIsValidatedOffTheLoop) {
   cluster_.loop.run_ready();
   EXPECT_EQ(log_end(), Offset(2));
   EXPECT_TRUE(call.outcome().body.has_value());
+
+  std::vector<uint8_t> noise(400'000);
+  std::ranges::generate(noise, [random = std::mt19937(1)]() mutable { return static_cast<uint8_t>(random()); });
+  BatchBuilder builder({.compression = {CompressionCodec::ZSTD}});
+  builder.add(1, std::nullopt, Bytes(noise));
+  const std::vector<uint8_t> ordinary = builder.build();
+  const CallUnderTest next = produce_that_waits(ordinary);
+  ASSERT_EQ(validation.tasks.size(), 1u) << "a large batch does not wait behind those that expand";
+  std::exchange(validation.tasks.front(), nullptr)();
+  cluster_.loop.run_ready();
+  EXPECT_EQ(log_end(), Offset(3));
 }
 
 TEST_F(RecordHandlersTest, B28AFetchOfTooManyPartitionsIsRefused) {

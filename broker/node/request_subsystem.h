@@ -28,7 +28,7 @@ class RequestSubsystem final : public Subsystem {
   FetchSessions fetch_sessions_;
   FetchReader fetch_reader_;
   ScratchPool scratches_;
-  const HeavyWork heavy_work_{context_.ports().validation_pool, context_.ports().metadata_pool};
+  const HeavyWork heavy_work_ = context_.ports().heavy_work;
   ClientLoads client_loads_;
   TopicCreator topic_creator_;
   TickInterval rate_measurement_{MetricHistory::kInterval};

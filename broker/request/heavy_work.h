@@ -8,10 +8,12 @@ namespace quokka {
 // A connection has at most one task in the pools, because its next request waits for the result.
 // The RequestSubsystem owns it, and any thread may use it.
 struct HeavyWork {
-  // Without a pool, the work stays on the loop. There are two, so that writes never wait for
-  // metadata.
+  // Without `validation` or `metadata`, that work stays on the loop. The pools are separate, so
+  // that large writes never wait behind a storm of small requests that are expensive.
   Pool* validation = nullptr;
   Pool* metadata = nullptr;
+  // It validates small batches that decompress to a large size, and is set if `validation` is.
+  Pool* expansion = nullptr;
 };
 
 }  // namespace quokka

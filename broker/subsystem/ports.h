@@ -12,6 +12,7 @@
 #include "broker/disk/disk.h"
 #include "broker/metrics/registry.h"
 #include "broker/request/call.h"
+#include "broker/request/heavy_work.h"
 #include "coord/session/session_file.h"
 #include "coord/session/zookeeper_session.h"
 #include "protocol/base/loop.h"
@@ -96,9 +97,7 @@ struct NodePorts {
   std::function<Result<std::unique_ptr<Streams>>(Loop& loop, const Properties& security)> open_source_streams = nullptr;
   // The value of queued.max.request.bytes that is in effect. The responses of links may use half as much.
   int64_t request_memory_bytes = int64_t{1} << 30;
-  // They validate large produce requests, and build large Metadata responses (HeavyWork).
-  Pool* validation_pool = nullptr;
-  Pool* metadata_pool = nullptr;
+  HeavyWork heavy_work{};
 };
 
 }  // namespace quokka
