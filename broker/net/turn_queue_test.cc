@@ -73,6 +73,15 @@ TEST_F(TurnQueueTest, AClassCannotSaveTimeWhileItIsIdle) {
   EXPECT_LE(used_["admin"], 1100);
 }
 
+TEST_F(TurnQueueTest, AStalledTurnDoesNotExcludeItsClassForLong) {
+  add("records", WorkClass::records, 1000);
+  add("stalled", WorkClass::broker, 5'000'000, false);
+  ASSERT_EQ(run(), "stalled");
+  add("heartbeat", WorkClass::broker, 10, false);
+  run(12);
+  EXPECT_EQ(used_["heartbeat"], 10);
+}
+
 TEST_F(TurnQueueTest, AProbeWaitsAsLongAsTheLastTurn) {
   for (const int64_t us : {3000, 1000}) add("handshake", WorkClass::handshake, us, false);
   queue_.add_last(WorkClass::handshake, [this] { last_ = "probe"; });
