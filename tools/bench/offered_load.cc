@@ -22,6 +22,8 @@ constexpr Duration kOfferLinger = Duration::millis(1);
 constexpr int16_t kOfferProduceVersion = 7;
 // The load ends early at this backlog, because its latency has become meaningless.
 constexpr Duration kOfferBacklogMax = Duration::seconds(1);
+// It holds the largest fetch response. A growing inbox would stall the load generator.
+constexpr size_t kOfferInboxBytes = 52 << 20;
 
 struct OfferLeader;
 
@@ -101,19 +103,21 @@ class OfferedLoad {
       leader.fetch.seek(each->position, each->read);
 
     const auto open = [&](std::unique_ptr<FrameConnection>& connection,
-                          FrameConnection::OnAnswer on_response) -> Status {
+                          FrameConnection::OnAnswer on_response, size_t inbox_bytes) -> Status {
       Result<std::unique_ptr<Stream>> stream = run_.loop().connect(address);
       if (!stream) return stream.error();
-      connection =
-          std::make_unique<FrameConnection>(*std::move(stream), std::move(on_response),
-                                            [this](const Error& error) { run_.fail(error); });
+      connection = std::make_unique<FrameConnection>(
+          *std::move(stream), std::move(on_response),
+          [this](const Error& error) { run_.fail(error); }, inbox_bytes);
       return {};
     };
     for (OfferLeader::Producer& each : leader.producers) {
       const auto on_response = [this, &each](Bytes got, MonoTime due) { on_acked(each, got, due); };
-      if (Status opened = open(each.connection, on_response); !opened) return opened;
+      if (Status opened = open(each.connection, on_response, 0); !opened) return opened;
     }
-    return open(leader.consumer, [this, &leader](Bytes got, MonoTime) { on_polled(leader, got); });
+    return open(
+        leader.consumer, [this, &leader](Bytes got, MonoTime) { on_polled(leader, got); },
+        kOfferInboxBytes);
   }
 
   // Each producer sends its share of the due records to its next partition, as the sticky
@@ -130,19 +134,30 @@ class OfferedLoad {
       OfferLeader::Producer& producer = partition.leader->producers[index % kOfferingProducers];
       if (std::ssize(producer.in_flight) >= settings.in_flight) continue;
       const int64_t count = std::min(share, due - sent_);
-      ProduceRequestBuilder request(settings.topic, settings.acks, settings.client.request_timeout);
-      request.add(partition.led.index, batch_of(count));
-      Result<std::vector<uint8_t>> frame =
-          frame_of(request.build(), kOfferProduceVersion, settings.client.client_id);
+      const Bytes batch = batch_of(count);
+      Result<std::vector<uint8_t>> frame = frame_before(partition.led.index, batch.size());
       if (!frame) return run_.fail(frame.error());
       producer.in_flight.emplace_back(&partition, partition.sent);
       partition.sent = partition.sent + count;
       partition.unread.push_back(sent_);
       ++in_flight_;
-      producer.connection->send(*std::move(frame), schedule_.due(sent_));
+      producer.connection->send(*std::move(frame), schedule_.due(sent_), batch);
       producer.connection->flush();
       sent_ += count;
     }
+  }
+
+  // The batch is the last field of the request, so the load generator need not copy it.
+  Result<std::vector<uint8_t>> frame_before(PartitionIndex partition, size_t batch_bytes) {
+    const LoadSettings& settings = run_.settings();
+    ProduceRequestBuilder request(settings.topic, settings.acks, settings.client.request_timeout);
+    request.add(partition, {});
+    Result<std::vector<uint8_t>> frame =
+        frame_of(request.build(), kOfferProduceVersion, settings.client.client_id);
+    if (!frame) return frame;
+    store_be(frame->data(), static_cast<int32_t>(frame->size() - 4 + batch_bytes));
+    store_be(frame->data() + frame->size() - 4, static_cast<int32_t>(batch_bytes));
+    return frame;
   }
 
   Bytes batch_of(int64_t count) {
@@ -210,8 +225,8 @@ class OfferedLoad {
 
   LoadRun run_;
   std::deque<OfferPartition> partitions_;            // by index; the leaders point to them
+  std::map<int64_t, std::vector<uint8_t>> batches_;  // by record count; connections borrow them
   std::map<std::string, OfferLeader> leaders_;       // by address
-  std::map<int64_t, std::vector<uint8_t>> batches_;  // by their number of records
   RateSchedule schedule_{{}, 1};
   size_t next_ = 0;  // the partition of the next batch
   int64_t total_ = 0, sent_ = 0, read_ = 0, in_flight_ = 0, batches_read_ = 0;

@@ -11,13 +11,18 @@ constexpr int32_t kAnswerBytesMax = 1 << 30;
 
 }  // namespace
 
-FrameConnection::FrameConnection(std::unique_ptr<Stream> stream, OnAnswer on_answer, OnLost on_lost)
-    : stream_(std::move(stream)), on_answer_(std::move(on_answer)), on_lost_(std::move(on_lost)) {
+FrameConnection::FrameConnection(std::unique_ptr<Stream> stream, OnAnswer on_answer, OnLost on_lost,
+                                 size_t inbox_bytes)
+    : stream_(std::move(stream)),
+      on_answer_(std::move(on_answer)),
+      on_lost_(std::move(on_lost)),
+      inbox_(inbox_bytes) {
   read_more();
 }
 
-void FrameConnection::send(std::vector<uint8_t> frame, MonoTime began) {
+void FrameConnection::send(std::vector<uint8_t> frame, MonoTime began, Bytes tail) {
   send_borrowed(frame, began);
+  unsent_.back().tail = tail;
   unsent_.back().owned = std::move(frame);
 }
 
@@ -37,6 +42,7 @@ void FrameConnection::flush() {
   for (const Frame& frame : writing_) {
     pieces_.emplace_back(frame.head);
     pieces_.push_back(frame.rest);
+    if (!frame.tail.empty()) pieces_.push_back(frame.tail);
   }
   stream_->write(pieces_, [this](const Status& written) {
     writing_.clear();

@@ -66,10 +66,13 @@ class FrameConnection {
   // Called at most once. No other callback follows it.
   using OnLost = std::function<void(const Error&)>;
 
-  FrameConnection(std::unique_ptr<Stream> stream, OnAnswer on_answer, OnLost on_lost);
+  // A response above `inbox_bytes` makes the connection allocate memory, which takes time.
+  FrameConnection(std::unique_ptr<Stream> stream, OnAnswer on_answer, OnLost on_lost,
+                  size_t inbox_bytes = 0);
 
-  // Queues a request until flush(). `frame` comes from frame_of().
-  void send(std::vector<uint8_t> frame, MonoTime began);
+  // Queues a request until flush(). `frame` comes from frame_of(). `tail` continues it, must be
+  // counted in its length, and is borrowed as in send_borrowed().
+  void send(std::vector<uint8_t> frame, MonoTime began, Bytes tail = {});
   // Does the same for a frame that is sent many times. It must stay unchanged until the response
   // has arrived, and outlive the connection, because a faulty server may respond during the write.
   void send_borrowed(Bytes frame, MonoTime began);
@@ -81,7 +84,7 @@ class FrameConnection {
   static constexpr size_t kCorrelationAt = 8, kHeadBytes = 12;
   struct Frame {
     std::array<uint8_t, kHeadBytes> head;
-    Bytes rest;
+    Bytes rest, tail;
     std::vector<uint8_t> owned;  // holds `rest`, unless that is borrowed
   };
   struct Request {
