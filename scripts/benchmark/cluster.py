@@ -264,20 +264,21 @@ class Cluster:
     def delete_topic(self, topic: Topic) -> None:
         self._change_topic(topic, "--delete")
         self.topics.remove(topic)
-        self._wait_for_removal(topic.name)
+        self.wait_for_removal(topic.name)
 
     def wait_for_leaders(self, topic: Topic, partitions: int = 0) -> float:
         """Returns the time.time() at which all partitions had responsive leaders."""
         wanted = partitions or topic.partitions
         return self.measure("leaders", topic=topic.name, partitions=wanted)["finished_at"]
 
-    def _wait_for_removal(self, prefix: str) -> None:
+    def wait_for_removal(self, prefix: str = "quokka-bench") -> None:
+        """By default, it waits for the topics that `quokka bench` has created and deleted."""
         # A slow removal disturbs the next measurement, but that is no reason to end the run.
         happens_within(20, lambda: not any(self.home.glob(f"*/data/{prefix}-*")), 0.1)
 
     def pause(self) -> None:
         """Stops all processes, so that they use neither CPU nor disk in another cluster's turn."""
-        self._wait_for_removal("quokka-bench")
+        self.wait_for_removal()
         for server in self.servers():
             server.send(signal.SIGSTOP)
         self._paused_at = time.monotonic()

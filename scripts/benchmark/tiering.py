@@ -22,6 +22,8 @@ TIERED = f"{SEGMENTS} remote.storage.enable=true"
 TASK_INTERVAL_MS = 100
 PRODUCED_MEGABYTES_MAX = 6000
 COLD_MEGABYTES = 1000
+# A segment is uploaded only after its fsync, which takes seconds under this load.
+UPLOAD_SECONDS_MIN = 8
 
 
 @contextlib.contextmanager
@@ -97,6 +99,7 @@ def _produce(cluster: Cluster, config: str, seconds: int) -> Figures:
 def uploads(scheme: str, cluster: Cluster, _partitions: int, seconds: int) -> Figures:
     with _restarted_with_store(cluster, scheme):
         _produce(cluster, SEGMENTS, seconds)  # The first use of memory and disk blocks is slower.
+        seconds = max(seconds, UPLOAD_SECONDS_MIN)
         before, tiered, after = (
             _produce(cluster, config, seconds) for config in (SEGMENTS, TIERED, SEGMENTS)
         )

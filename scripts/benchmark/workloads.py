@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 from functools import partial
 
-from . import capacity, links, scenarios, storms, tiering
+from . import capacity, floors, links, scenarios, storms, tiering
 from .cluster import Topic
 from .loads import Load, beside_a_disk_reader, generated, librdkafka_application
 
@@ -86,6 +86,13 @@ def _generated(name: str, title: str, section: str, figures: tuple[Figure, ...])
 def _reading(name: str, title: str, connections: int) -> Workload:
     topic = Topic(connections, megabytes=FILL_MEGABYTES)
     return Workload(name, title, THROUGHPUT, READING, generated(name), topic=topic)
+
+
+def _with_floor(workload: Workload, floor: floors.Floor, label: str) -> Workload:
+    assert workload.load
+    plain = Figure("plain", f"MB/s of {label}", 0, True)
+    figures = (*workload.figures, plain, Figure("share", "% of that", 0, True, 100))
+    return replace(workload, figures=figures, load=floors.beside(workload.load, floor))
 
 
 def _keyed_events(name: str, title: str, partitions: int) -> Workload:
@@ -224,7 +231,11 @@ def all_workloads(partitions: int) -> list[Workload]:
             THROUGHPUT,
             (RECORDS, PER_GIGABYTE, P99),
         ),
-        _generated("produce-1kib", "1 KiB records in batches of 64 KiB", THROUGHPUT, WRITING),
+        _with_floor(
+            _generated("produce-1kib", "1 KiB records in batches of 64 KiB", THROUGHPUT, WRITING),
+            floors.receive_and_append,
+            "a program that only receives and appends",
+        ),
         _generated(
             "produce-single",
             "one record in each request, 100 connections",
@@ -284,7 +295,11 @@ def all_workloads(partitions: int) -> list[Workload]:
         Workload("produce-tls", "writes over TLS", TLS, WRITING, generated("produce", is_tls=True)),
         _reading("catch-up-1", "reads from the page cache, 1 connection", 1),
         _reading("catch-up-2", "reads from the page cache, 2 connections", 2),
-        _reading("cold-read", "reads from the disk, 2 connections", 2),
+        _with_floor(
+            _reading("cold-read", "reads from the disk, 2 connections", 2),
+            floors.read_from_disk,
+            "a plain read",
+        ),
         Workload(
             "connections-1000",
             "1,000 connections, each with one request",
