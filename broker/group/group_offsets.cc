@@ -72,7 +72,7 @@ ErrorCode GroupOffsets::check_commit(const Group& group, const OffsetCommit& com
   return !commit.transaction && group.is(GroupState::COMPLETING_REBALANCE) ? ErrorCode::REBALANCE_IN_PROGRESS : ErrorCode::NONE;
 }
 
-// Sets GroupWrite::rewinds and may_undo.
+// Sets GroupWrite::may_undo.
 void GroupOffsets::compare_with_known(const Group& group, GroupWrite& write) {
   bool advances = false, differs = false;
   for (const StoredGroupRecord& record : write.records) {
@@ -82,7 +82,7 @@ void GroupOffsets::compare_with_known(const Group& group, GroupWrite& write) {
       const auto found = known.find(*record.partition);
       if (found == known.end()) return;
       is_above_all = is_above_all && record.offset->offset > found->second.record.offset;
-      write.rewinds = write.rewinds || record.offset->offset < found->second.record.offset;
+      differs = differs || record.offset->offset < found->second.record.offset;
       if (is_replaced) replaced = &found->second.record;
     };
     compare(group.offsets, true);
@@ -90,7 +90,7 @@ void GroupOffsets::compare_with_known(const Group& group, GroupWrite& write) {
     advances = advances || is_above_all;
     differs = differs || replaced == nullptr || replaced->offset != record.offset->offset || replaced->metadata != record.offset->metadata;
   }
-  write.may_undo = (differs || write.rewinds) && !advances;
+  write.may_undo = differs && !advances;
 }
 
 GroupOffsets::Committed GroupOffsets::on_commit(const OffsetCommit& commit, GroupTime now) {

@@ -171,7 +171,6 @@ struct GroupWrite {
   std::vector<StoredGroupRecord> records;
   bool is_offset_commit = false;
   std::optional<OffsetTransaction> transaction{};
-  bool rewinds = false;  // An offset is below a committed or pending one.
   // No offset is above the known ones, and one differs. A late copy of an earlier commit would look like that.
   bool may_undo = false;
 };

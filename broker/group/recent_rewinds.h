@@ -10,15 +10,17 @@
 namespace quokka {
 
 // If a group's offsets have only risen, a late copy of an earlier commit cannot be above them.
-// Compaction can hide a rewind, and a Kafka coordinator does not record one. Each transactional
-// offset therefore has a header with the time of the last rewind, and the first record of an offset
-// counts as a rewind unless it has that header. A GroupShard owns this class, calls it on its loop,
-// and rebuilds it from the log whenever it becomes the coordinator.
+// Compaction can hide a rewind, so each offset record has a header with the time of the last one.
+// Kafka writes no such header, and its records count as a rewind unless the log shows that they
+// rise. A GroupShard owns this class, calls it on its loop, and rebuilds it from the log whenever
+// it becomes the coordinator.
 class RecentRewinds {
  public:
-  // `entry` is a transactional offset that is about to be appended.
-  void annotate(JournalEntry& entry, const std::string& group, bool is_rewind, WallTime now) const;
-  // Call this for each record in log order. `group` is its state before the record, or nullptr.
+  // `entry` encodes `record`, and is about to be appended. In both functions, `group` is the state
+  // before the record, or nullptr.
+  void annotate(JournalEntry& entry, const StoredGroupRecord& record, const Group* group,
+                WallTime now) const;
+  // Call this for each record in log order.
   void apply(const JournalRecord& stored, const StoredGroupRecord& record, const Group* group,
              MonoTime now, WallTime wall);
   bool contains(const std::string& group, WallTime now) const;

@@ -85,6 +85,7 @@ void Journal::begin_load() {
   load_.restart();
   load_began_ = ports_.loop.now();
   records_loaded_ = 0;
+  gapless_from_ = gapless_end_ = Offset(0);
   log_ = ports_.logs.find(settings_.partition);
   if (!log_) return unload();  // it went meanwhile
   read_on(std::nullopt);
@@ -118,7 +119,9 @@ void Journal::apply_batch(Bytes bytes, Offset from) {
   const BatchView batch(bytes);
   if (batch.is_control()) {
     const auto marker = read_end_transaction_marker(batch);
-    if (marker) state_.apply_marker(batch.producer_id(), marker->type == ControlRecordType::COMMIT);
+    if (!marker) return;
+    note_loaded(batch.base_offset());
+    state_.apply_marker(batch.producer_id(), marker->type == ControlRecordType::COMMIT);
     return;
   }
   std::vector<uint8_t> plain;
@@ -130,7 +133,8 @@ void Journal::apply_batch(Bytes bytes, Offset from) {
     while (messages.next(message)) {
       if (message.offset < from) continue;
       ++records_loaded_;
-      if (message.key) state_.apply({*message.key, message.value, message.offset, ProducerId(), {}, {message.timestamp_ms}});
+      note_loaded(message.offset);
+      if (message.key) state_.apply({*message.key, message.value, message.offset, ProducerId(), {}, {message.timestamp_ms}, gapless_from_});
     }
     if (messages.error())
       log_error("Ignoring corrupt messages of {}: the entry at offset {} is damaged: {}", settings_.partition, batch.base_offset(),
@@ -150,14 +154,20 @@ void Journal::apply_batch(Bytes bytes, Offset from) {
     if (!batch_offset) batch_offset = record.offset;
     if (record.offset < from) continue;
     ++records_loaded_;
+    note_loaded(record.offset);
     if (!record.key) continue;
     headers.clear();
     for (HeaderCursor cursor = record.headers(); const std::optional<HeaderView> header = cursor.next();) headers.push_back(*header);
     state_.apply({*record.key, record.value, *batch_offset, batch.is_transactional() ? batch.producer_id() : ProducerId(), headers,
-                  {record.timestamp_ms}});
+                  {record.timestamp_ms}, gapless_from_});
   }
   if (!records.ok())
     log_error("Ignoring corrupt records of {}: the batch at offset {} is damaged: {}", settings_.partition, batch.base_offset(), records.error());
+}
+
+void Journal::note_loaded(Offset record) {
+  if (record != gapless_end_) gapless_from_ = record;
+  gapless_end_ = record.next();
 }
 
 void Journal::finish_load(Offset log_end, Offset high_watermark) {
@@ -216,7 +226,7 @@ void Journal::append(const std::vector<JournalEntry>& entries, const Terms& term
   write(builder.build(), terms.guard,
         [&](Offset base) {
           for (const JournalEntry& entry : entries)
-            state_.apply({Bytes(entry.key), value_of(entry), base, terms.transaction, entry.header_views(), {now_ms}});
+            state_.apply({Bytes(entry.key), value_of(entry), base, terms.transaction, entry.header_views(), {now_ms}, gapless_from_});
         },
         std::move(done));
 }

@@ -36,6 +36,7 @@ struct JournalRecord {
   ProducerId transaction;      // the producer whose open transaction it belongs to; -1 none
   std::span<const HeaderView> headers{};
   WallTime time{};  // The coordinator's clock when it wrote the record.
+  Offset gapless_from{0};  // No record is missing between this offset and the record.
 };
 
 // One record to be written.
@@ -137,6 +138,7 @@ class Journal {
   void read_on(std::optional<Offset> from);
   void on_chunk(Result<JournalLog::Chunk> chunk);
   void apply_batch(Bytes batch, Offset from);
+  void note_loaded(Offset record);
   void finish_load(Offset log_end, Offset high_watermark);
   void retry_load(const Error& error);
   void unload();
@@ -166,6 +168,7 @@ class Journal {
   MonoTime load_began_;
   MonoTime load_ended_;
   uint64_t records_loaded_ = 0;
+  Offset gapless_from_{0}, gapless_end_{0};  // the loaded records since the last gap that compaction has left
 
   uint64_t next_number_ = 1;
   std::map<uint64_t, Waiting> waiting_;  // in the order in which they time out

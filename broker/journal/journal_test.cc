@@ -42,9 +42,11 @@ struct Latest final : JournalState {
   std::map<std::string, std::string> values;
   int loads = 0, unloads = 0;
   std::vector<std::string> markers;
+  std::map<std::string, int64_t> gapless_from;
 
   void apply(const JournalRecord& record) override {
     const std::string key(text_of(record.key));
+    gapless_from[key] = record.gapless_from.value;
     if (record.value) values[key] = text_of(*record.value);
     else values.erase(key);
   }
@@ -334,6 +336,7 @@ TEST(Journal, ALoadPassesOverGapsAndReadsMarkers) {
   on.log.batches_a_read = 2;
   on.lead();
   EXPECT_EQ(on.state.values, (Values{{"a", "1"}, {"b", "1"}, {"c", "1"}}));
+  EXPECT_EQ(on.state.gapless_from, (std::map<std::string, int64_t>{{"a", 0}, {"b", 0}, {"c", 4}}));
   EXPECT_EQ(on.state.markers, (std::vector<std::string>{"7 commits"}));
 }
 
