@@ -69,6 +69,7 @@ bool has_backlog(int listening) {
 struct Listener::Socket {
   explicit Socket(boost::asio::io_context& io) : acceptor(io) {}
   tcp::acceptor acceptor;
+  std::optional<MonoTime> full_since;  // since when max.connections has kept its backlog waiting
 };
 
 Listener::Listener(ListenerSettings settings, const ServerSettings& server, std::vector<Lane*> lanes, Lane& home,
@@ -134,10 +135,10 @@ void Listener::wait(Socket& socket) {
   socket.acceptor.async_wait(tcp::acceptor::wait_read, [weak = weak_from_this(), &socket](const boost::system::error_code& error) {
     const auto self = weak.lock();
     if (!self || self->stopped_) return;
-    if (error)
-      self->try_again_later(socket, kRetry);
-    else
-      self->accept_in_turn(socket);
+    if (error) return self->try_again_later(socket, kRetry);
+    // The backlog was empty. While it is not, a place that becomes free now and then does not help a broker at its end.
+    if (socket.full_since && self->has_room()) socket.full_since.reset();
+    self->accept_in_turn(socket);
   });
 }
 
@@ -174,10 +175,10 @@ bool Listener::make_room() const {
 }
 
 // True once max.connections has kept new connections waiting for so long that a broker among them must get its chance.
-bool Listener::has_waited_for_room() {
+bool Listener::has_waited_for_room(Socket& socket) {
   if (!may_screen() || logins_->is_full(settings_.name)) return false;
-  if (!full_since_) full_since_ = home_.loop.now();
-  return home_.loop.now() - *full_since_ >= server_.screening_delay;
+  if (!socket.full_since) socket.full_since = home_.loop.now();
+  return home_.loop.now() - *socket.full_since >= server_.screening_delay;
 }
 
 void Listener::accept_in_turn(Socket& socket) {
@@ -197,13 +198,11 @@ void Listener::accept_some(Socket& socket) {
       if (!has_backlog(socket.acceptor.native_handle())) return wait(socket);
       if (screened_->is_full(settings_.name) && !screened_->close_oldest(settings_.name, home_.loop.now())) return pause_for_limit(socket, kRetry);
       is_screened = is_full && !make_room();
-      if (is_screened && !has_waited_for_room()) return pause_for_limit(socket, kRetry);
+      if (is_screened && !has_waited_for_room(socket)) return pause_for_limit(socket, kRetry);
     }
     if (accepts_again_at_ > MonoTime())
       if (const Duration pause = accepts_again_at_ - home_.loop.now(); pause > Duration()) return pause_for_limit(socket, pause);
     const int failed = accept_one(socket, is_screened);
-    // A place that becomes free now and then does not help a broker at the end of the backlog.
-    if (full_since_ && !is_screened && !has_backlog(socket.acceptor.native_handle())) full_since_.reset();
     if (failed == 0) continue;
     switch (judge_accept(failed)) {
       case AcceptFailure::none_waits:
@@ -215,6 +214,7 @@ void Listener::accept_some(Socket& socket) {
         return try_again_later(socket, kRetry);
     }
   } while (home_.loop.now() - began < ConnectionTurns::kTurnMax);
+  if (socket.full_since && has_backlog(socket.acceptor.native_handle())) return accept_in_turn(socket);
   wait(socket);
 }
 

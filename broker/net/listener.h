@@ -52,7 +52,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   bool has_room() const;
   bool is_shared_with_brokers() const { return settings_.inter_broker && !limits_->is_protected(settings_.name); }
   bool may_screen() const { return is_shared_with_brokers() && limits_->has_room_for_extra(); }
-  bool has_waited_for_room();
+  bool has_waited_for_room(Socket& socket);
   bool make_room() const;
   std::shared_ptr<void> await_login(const Peer& peer, Loop& loop, std::shared_ptr<std::weak_ptr<Connection>> connection) const;
   int accept_one(Socket& socket, bool is_screened);
@@ -69,7 +69,6 @@ class Listener : public std::enable_shared_from_this<Listener> {
   const std::shared_ptr<ConnectionLimits> limits_;
   const std::shared_ptr<PendingLogins> logins_;
   const std::shared_ptr<PendingLogins> screened_;  // the connections with Peer::is_screened
-  std::optional<MonoTime> full_since_;
   Mutex sockets_mutex_;  // held while sockets are closed, and by share_port()
   std::vector<std::unique_ptr<Socket>> sockets_;
   uint16_t port_ = 0;

@@ -60,12 +60,14 @@ inline std::string body_text(Call& call) { return std::string(text_of(call.body(
 
 class TestServer {
  public:
-  explicit TestServer(ServerSettings settings = {}, std::function<void(CallPtr)> handle = nullptr, int loop_count = 2, ServedKeys first = {})
+  explicit TestServer(ServerSettings settings = {}, std::function<void(CallPtr)> handle = nullptr, int loop_count = 2, ServedKeys first = {},
+                      bool inter_broker = false)
       : loops(loop_count), pool(2), server(std::move(settings), kServed, {loops, pool, cold_reads, handler, registry}) {
     handler.handle = handle ? std::move(handle) : [](CallPtr call) { call->answer(text_response(body_text(*call))); };
     ListenerSettings listener;
     listener.host = "127.0.0.1";
     listener.port = 0;
+    listener.inter_broker = inter_broker;
     port = server.set_listeners({listener}).value()[0];
     loops.start();
     server.start(std::move(first));
