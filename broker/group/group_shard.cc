@@ -286,7 +286,7 @@ void GroupShard::append(const GroupWrite& write, Journal::Done done) {
   const WallTime time = loop_.wall_now();
   for (const StoredGroupRecord& record : write.records) {
     entries.push_back(encode_group_record(record, has_static_members_));
-    rewinds_.annotate(entries.back(), record, core_.find(record.group), time);
+    if (write.records.size() <= RecentRewinds::kAnnotatedRecordsMax) rewinds_.annotate(entries.back(), record, core_.find(record.group), time);
   }
   Journal::Terms terms;
   if (write.is_offset_commit) terms.base_sequence = 0;

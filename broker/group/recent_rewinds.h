@@ -16,6 +16,9 @@ namespace quokka {
 // it becomes the coordinator.
 class RecentRewinds {
  public:
+  // Larger commits get no headers, which could make them exceed max.message.bytes.
+  static constexpr size_t kAnnotatedRecordsMax = 1000;
+
   // `entry` encodes `record`, and is about to be appended. In both functions, `group` is the state
   // before the record, or nullptr.
   void annotate(JournalEntry& entry, const StoredGroupRecord& record, const Group* group,
