@@ -136,8 +136,10 @@ void Listener::wait(Socket& socket) {
     const auto self = weak.lock();
     if (!self || self->stopped_) return;
     if (error) return self->try_again_later(socket, kRetry);
-    // The backlog was empty. While it is not, a place that becomes free now and then does not help a broker at its end.
-    if (socket.full_since && self->has_room()) socket.full_since.reset();
+    // This socket's backlog was empty. In a longer one, a place that becomes free now and then does not help a broker at the end.
+    for (const auto& each : self->sockets_) {
+      if (each->full_since && self->has_room() && (each.get() == &socket || !has_backlog(each->acceptor.native_handle()))) each->full_since.reset();
+    }
     self->accept_in_turn(socket);
   });
 }
