@@ -1,4 +1,4 @@
-"""Minimal programs that only move the bytes of a workload, and so show the machine's limit."""
+"""Minimal programs that only move the bytes of a workload, as a reference for a broker."""
 
 import os
 import socket
@@ -73,15 +73,19 @@ def read_from_disk(job: Job) -> float:
 
 
 def beside(load: Load, floor: Floor) -> Load:
-    """In Quokka's turn, `floor` runs after `load`, and adds the figures plain and share."""
+    """In Quokka's turn, `floor` runs before and after `load`, for the figures plain and share."""
 
-    def both(job: Job) -> Figures:
-        figures = load(job)
-        if job.is_warm_up or job.cluster.system.name != QUOKKA:
-            return figures
+    def measure_floor(job: Job) -> float:
         job.cluster.wait_for_removal()
         os.sync()
-        plain = floor(job)
+        return floor(job)
+
+    def both(job: Job) -> Figures:
+        if job.is_warm_up or job.cluster.system.name != QUOKKA:
+            return load(job)
+        before = measure_floor(job)
+        figures = load(job)
+        plain = (before + measure_floor(job)) / 2
         return figures | {"plain": plain, "share": figures["megabytes_per_second"] / plain}
 
     return both
