@@ -32,6 +32,7 @@ AlterIsr proposal_of(const AlterPartitionRequest::TopicData& topic, const AlterP
   proposal.recovering = partition.leader_recovery_state == 1;
   proposal.min_insync_replicas = partition.min_insync_replicas;
   proposal.shared_end = partition.shared_end;
+  proposal.is_withdrawal = partition.is_withdrawal;
   proposal.receivers.assign(partition.receivers.begin(), partition.receivers.end());
   proposal.isr.assign(partition.new_isr.begin(), partition.new_isr.end());
   if (version >= 3) {

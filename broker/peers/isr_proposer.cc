@@ -32,6 +32,15 @@ ProposalOutcome outcome_of(ErrorCode error) {
   }
 }
 
+// Returns the ISR without the replica that was to join. A foreign controller ignores the tag of a withdrawal, but it compares ISRs as
+// lists, so it increments the partition epoch for another order of the members.
+std::vector<BrokerId> isr_of_withdrawal(const IsrProposal& proposal) {
+  std::vector<BrokerId> isr = proposal.isr;
+  std::erase(isr, proposal.isr[*proposal.joining]);
+  std::ranges::reverse(isr);
+  return isr;
+}
+
 }  // namespace
 
 IsrProposer::IsrProposer(BrokerId self, std::atomic<int64_t>& broker_epoch, Loop& loop, ControllerChannel& channel, ZookeeperSession& session,
@@ -106,7 +115,7 @@ void IsrProposer::flush() {
   std::map<BrokerId, Items> unverified;
   for (auto at = waiting_.begin(); at != waiting_.end();) {
     const IsrProposal& proposal = at->second.proposal;
-    const bool known = at->second.verified || !proposal.joining || proposal.broker_epochs[*proposal.joining].value < 0;
+    const bool known = at->second.verified || proposal.is_withdrawn || !proposal.joining || proposal.broker_epochs[*proposal.joining].value < 0;
     const auto next = std::next(at);
     if (!known) unverified[proposal.isr[*proposal.joining]].insert(waiting_.extract(at));
     at = next;
@@ -134,6 +143,8 @@ void IsrProposer::send(Items items) {
   std::vector<Topic> topics;
   std::vector<std::vector<Topic::PartitionData::BrokerState>> members;
   members.reserve(items.size());
+  std::vector<std::vector<BrokerId>> isrs;
+  isrs.reserve(items.size());
   for (auto& [name, item] : items) {
     Topic::PartitionData data;
     data.partition_index = name.partition;
@@ -142,15 +153,17 @@ void IsrProposer::send(Items items) {
     data.min_insync_replicas = item.proposal.min_insync_replicas;
     data.shared_end = item.proposal.shared_end;
     data.receivers = item.proposal.receivers;
+    data.is_withdrawal = item.proposal.is_withdrawn;
+    const std::vector<BrokerId>& isr = isrs.emplace_back(data.is_withdrawal ? isr_of_withdrawal(item.proposal) : item.proposal.isr);
     if (version >= kFirstOfEpochs) {
       auto& states = members.emplace_back();
-      for (size_t i = 0; i < item.proposal.isr.size(); ++i) {
-        const BrokerId id = item.proposal.isr[i];
-        states.push_back({id, id == self_ ? BrokerEpoch(broker_epoch_.load()) : item.proposal.broker_epochs[i]});
+      for (size_t i = 0; i < isr.size(); ++i) {
+        const BrokerEpoch epoch = data.is_withdrawal ? BrokerEpoch() : item.proposal.broker_epochs[i];
+        states.push_back({isr[i], isr[i] == self_ ? BrokerEpoch(broker_epoch_.load()) : epoch});
       }
       data.new_isr_with_epochs = states;
     } else {
-      data.new_isr = item.proposal.isr;
+      data.new_isr = isr;
     }
     by_topic[name.topic].push_back(data);
   }
@@ -209,7 +222,7 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
       if (outcome == ProposalOutcome::done)
         state = CommittedPartitionState{data.leader_epoch, data.partition_epoch, {data.isr.begin(), data.isr.end()}, data.leader_recovery_state == 1,
                                         data.has_eligible, data.shared_end};
-      if (outcome == ProposalOutcome::failed) flush_later();
+      if (outcome == ProposalOutcome::failed || (outcome != ProposalOutcome::done && at->second.proposal.is_withdrawn)) flush_later();
       if (outcome != ProposalOutcome::done)
         log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));
       at->second.partition->control().on_isr_written(at->second.proposal, outcome, std::move(state));

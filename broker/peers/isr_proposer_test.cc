@@ -65,6 +65,16 @@ class IsrProposerTest : public ::testing::Test {
     controller_.hang_up();
     for (int i = 0; i < 30; ++i) broker_.loop.advance(Duration::millis(100));
   }
+  // The first copy of the proposal gets no response, and the controller rejects the second.
+  void reject_retry() {
+    controller_.expect<AlterPartitionRequest>();
+    controller_.hang_up();
+    broker_.loop.advance(Duration::seconds(2));
+    EXPECT_FALSE(is_withdrawal());
+    answer(ErrorCode::INELIGIBLE_REPLICA);
+    broker_.loop.advance(Duration::millis(100));
+  }
+  bool is_withdrawal() { return controller_.expect<AlterPartitionRequest>().topics[0].partitions[0].is_withdrawal; }
   bool waits_for_two() {
     const PartitionPtr partition = table_->find(kPartition.topic, kPartition.partition);
     BatchToAppend batch = testing::to_append(testing::batch_of({}));
@@ -76,14 +86,13 @@ class IsrProposerTest : public ::testing::Test {
     if (!zookeeper_.has(znodes::broker_path(kTwo))) zookeeper_.put(znodes::broker_path(kTwo), "{}");
     return BrokerEpoch(zookeeper_.stat(znodes::broker_path(kTwo)).czxid);
   }
-  void answer(ErrorCode error, int32_t leader_epoch = 5, int32_t partition_epoch = 6, TermStamp stamp = {}) {
+  void answer(ErrorCode error, int32_t leader_epoch = 5, int32_t partition_epoch = 6, TermStamp stamp = {}, const std::vector<BrokerId>& isr = {kOne, kTwo}) {
     std::vector<Topic::PartitionData> partitions(1);
     partitions[0].partition_index = kPartition.partition;
     partitions[0].error_code = error;
     partitions[0].leader_id = kOne;
     partitions[0].leader_epoch = LeaderEpoch(leader_epoch);
     partitions[0].partition_epoch = PartitionEpoch(partition_epoch);
-    const std::vector<BrokerId> isr{kOne, kTwo};
     partitions[0].isr = isr;
     std::vector<Topic> topics(1);
     topics[0].topic_id = broker_.topic_id;
@@ -203,8 +212,42 @@ TEST_F(IsrProposerTest, H11WhatMayBeWrittenIsNotTakenBack) {
 
 TEST_F(IsrProposerTest, H11WhatZookeeperDoesNotHaveIsTakenBack) {
   lose_answer_and_joiner(5);
+  ASSERT_TRUE(is_withdrawal());
+  answer(ErrorCode::NONE, 5, 6, {}, {kOne});
   EXPECT_EQ(controller_.unanswered(), 0u);
   EXPECT_FALSE(waits_for_two());
+}
+
+TEST_F(IsrProposerTest, H11ARejectedReplicaCountsUntilALateCopyCannotAddIt) {
+  let_two_join(5);
+  reject_retry();
+  EXPECT_TRUE(waits_for_two());
+  ASSERT_TRUE(is_withdrawal());
+  answer(ErrorCode::INELIGIBLE_REPLICA);
+  EXPECT_EQ(controller_.unanswered(), 0u) << "a rejected withdrawal is repeated after a pause";
+  broker_.loop.advance(Duration::millis(100));
+  ASSERT_TRUE(is_withdrawal());
+  answer(ErrorCode::NONE, 5, 6, {}, {kOne});
+  fetch(registered());
+  EXPECT_EQ(controller_.unanswered(), 0u) << "the replica is not proposed again at once";
+  EXPECT_FALSE(waits_for_two());
+}
+
+TEST_F(IsrProposerTest, H11AWithdrawalWorksWithAControllerThatIgnoresItsTag) {
+  ASSERT_EQ(table_->become({{kPartition, broker_.topic_id, broker_.registration, testing::ReplicasOnMemory::role(kOne, 5, {kOne, kThree})}}).front(),
+            ErrorCode::NONE);
+  fetch(registered());
+  reject_retry();
+  const auto members = controller_.expect<AlterPartitionRequest>().topics[0].partitions[0].new_isr_with_epochs;
+  ASSERT_EQ(members.size(), 2u);
+  EXPECT_EQ(members[0].broker_id, kThree);
+  EXPECT_EQ(members[1].broker_id, kOne);
+  // The late copy has come first.
+  answer(ErrorCode::INVALID_UPDATE_VERSION);
+  broker_.loop.advance(Duration::millis(100));
+  EXPECT_FALSE(is_withdrawal());
+  answer(ErrorCode::NONE, 5, 6, {}, {kOne, kThree, kTwo});
+  EXPECT_EQ(table_->find(kPartition.topic, kPartition.partition)->state().in_sync, 3u);
 }
 
 TEST_F(IsrProposerTest, AProposalThatComesLateDoesNotTakeThePlaceOfANewerOne) {

@@ -233,6 +233,10 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       effects.isr_update = proposal.joining ? IsrUpdate::expanded : IsrUpdate::shrunk;
       if (proposal.isr == committed_.isr) effects.isr_update.reset();
       committed_ = *answer;
+      if (proposal.joining && !in_isr(proposal.isr[*proposal.joining])) {
+        effects.isr_update.reset();  // The rejection was counted.
+        followers_.at(proposal.isr[*proposal.joining]).refused_until = now + kRefusalPause;
+      }
       for (const BrokerId id : proposal.receivers) followers_.at(id).sharing = Sharing::recorded;
       note_absent(now);
       pending_.reset();
@@ -240,12 +244,19 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       effects.high_watermark = advance_high_watermark(now);
       break;
     case ProposalOutcome::not_applied:
+      if (guard_on("H11 d") && pending_->joining && pending_->may_be_written) {
+        pending_->is_withdrawn = true;
+        effects.propose = pending_;
+        break;
+      }
       // Else every fetch of a replica that shuts down would ask the controller again, and hold the high watermark back.
       if (guard_on("H16 c") && proposal.joining) followers_.at(proposal.isr[*proposal.joining]).refused_until = now + kRefusalPause;
       pending_.reset();
       effects.high_watermark = advance_high_watermark(now);
       break;
     case ProposalOutcome::superseded:
+      // The late copy may have come first. A foreign controller reveals that only to a repetition of the addition.
+      if (std::exchange(pending_->is_withdrawn, false)) effects.propose = pending_;
       if (!guard_on("H14 c")) pending_.reset();
       break;
     case ProposalOutcome::unknown: effects.isr_update.reset(); [[fallthrough]];

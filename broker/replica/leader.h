@@ -39,6 +39,9 @@ struct IsrProposal {
   Offset shared_end{};                   // the log end offset, or -1 if `receivers` is not reported
   std::vector<BrokerId> receivers{};     // see Eligibility
   bool is_for_cut = false;               // It removes followers because of the `cut_lag_max` of Leader::on_tick().
+  // The addition was rejected, but an earlier copy may still reach the controller. The leader now asks only for a new partition epoch,
+  // which invalidates that copy.
+  bool is_withdrawn = false;
 
   // Sent again it is the same.
   bool operator==(const IsrProposal& other) const {
@@ -50,7 +53,7 @@ struct IsrProposal {
 // How a proposal ended. Kafka's leader takes a pending set back only when told that nothing was applied.
 enum class ProposalOutcome {
   done,         // the answer carries the new state
-  not_applied,  // INELIGIBLE_REPLICA, OPERATION_NOT_ATTEMPTED: withdrawn
+  not_applied,  // INELIGIBLE_REPLICA, OPERATION_NOT_ATTEMPTED: this copy changed nothing
   superseded,   // FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION and their like: newer truth is on its way by LeaderAndIsr; keep what is pending
   failed,       // any other error of the partition: sent again as what is unknown
   unknown,      // lost answer, NOT_CONTROLLER: the same proposal is to be sent again

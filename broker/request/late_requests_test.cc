@@ -7,6 +7,7 @@
 
 #include "broker/request/testing/call_for_test.h"
 #include "protocol/base/testing/manual_loop.h"
+#include "protocol/messages/alter_partition.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_cluster.h"
@@ -55,6 +56,13 @@ TEST_F(LateRequestsTest, A10ControlRequestsAndLinkOrdersKeepTheirOrder) {
   EXPECT_FALSE(is_refused(request, request));
   request.link_orders = bytes_of("{}");
   EXPECT_TRUE(is_refused(request, request));
+}
+
+TEST_F(LateRequestsTest, A10TheIsrProposalsOfOneLeaderKeepTheirOrder) {
+  AlterPartitionRequest late, newer;
+  EXPECT_TRUE(is_refused(late, newer));
+  newer.broker_id = BrokerId(2);
+  EXPECT_FALSE(is_refused(late, newer));
 }
 
 TEST_F(LateRequestsTest, A10TheRequestsOfOneMemberKeepTheirOrder) {

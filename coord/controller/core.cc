@@ -521,11 +521,14 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
     if (answer.error == ErrorCode::NONE) {
       answer.state = *partition->state;
       LeaderAndIsr state = *partition->state;
-      state.isr = asked.isr;
-      state.recovering = asked.recovering;
-      state.eligibility = eligible_.after(tp, state, asked);
+      if (!asked.is_withdrawal) {
+        state.isr = asked.isr;
+        state.recovering = asked.recovering;
+        state.eligibility = eligible_.after(tp, state, asked);
+      }
       // A late copy of an earlier proposal must not undo the ones after it.
-      if (state != answer.state && asked.partition_epoch == state.partition_epoch) {
+      if ((asked.is_withdrawal || state != answer.state) &&
+          asked.partition_epoch == state.partition_epoch) {
         propose(effects, {tp, Cause::alter_partition, std::move(state), false,
                           alter_answer_->partitions.size()});
       }

@@ -209,6 +209,27 @@ TEST(ControllerCore, AlterPartitionRetryIsSuccessWithAStalePartitionEpoch_H12) {
             ErrorCode::INVALID_UPDATE_VERSION);
 }
 
+TEST(ControllerCore, AWithdrawalInvalidatesALateProposalOrRevealsIt_H11) {
+  for (const bool comes_first : {true, false}) {
+    Cluster cluster;
+    ASSERT_EQ(cluster.alter(1, cluster.ask(0, ids({1}))), ErrorCode::NONE);
+    const AlterIsr late = cluster.ask(0, ids({1, 2}));
+    AlterIsr withdrawal = cluster.ask(0, ids({1}));
+    withdrawal.is_withdrawal = true;
+    EXPECT_EQ(cluster.alter(2, withdrawal), ErrorCode::INVALID_REQUEST);
+    if (!comes_first) {
+      ASSERT_EQ(cluster.alter(1, late), ErrorCode::NONE);
+    }
+    for (int copy = 0; copy < 2; ++copy) {
+      ASSERT_EQ(cluster.alter(1, withdrawal), ErrorCode::NONE);
+      const LeaderAndIsr told = cluster.alter_answer->partitions[0].state;
+      EXPECT_EQ(told.partition_epoch, late.partition_epoch.next());
+      EXPECT_EQ(told.isr, comes_first ? ids({1}) : late.isr);
+    }
+    EXPECT_EQ(cluster.alter(1, late), comes_first ? ErrorCode::INVALID_UPDATE_VERSION : ErrorCode::NONE);
+  }
+}
+
 TEST(ControllerCore, AlterPartitionAheadOfUsMeansAnotherController_H13) {
   Cluster cluster;
   AlterIsr ahead = cluster.ask(0, ids({1, 2}));

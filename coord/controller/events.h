@@ -180,6 +180,9 @@ struct AlterIsr {
   LeaderEpoch leader_epoch_above{};
   Offset shared_end{};   // the leader's log end offset, or -1 if `receivers` is not reported
   Replicas receivers{};  // see Eligibility
+  // The leader proposes no ISR, but asks for a partition epoch above `partition_epoch`, so that a
+  // late copy of its previous proposal fails.
+  bool is_withdrawal = false;
 };
 struct AlterIsrRequest {
   BrokerId broker;

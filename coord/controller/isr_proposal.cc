@@ -15,6 +15,8 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
       (asked.partition_epoch > state.partition_epoch || asked.leader_epoch > state.leader_epoch))
     return ErrorCode::NOT_CONTROLLER;
   if (asked.leader_epoch < state.leader_epoch) return ErrorCode::FENCED_LEADER_EPOCH;
+  if (asked.is_withdrawal)
+    return request.broker == state.leader ? ErrorCode::NONE : ErrorCode::INVALID_REQUEST;
   // A retry after a lost response succeeds regardless of its partition epoch (H12). The caller
   // detects that the state already matches.
   if (guard_on("H12 c") && request.broker == state.leader && asked.isr == state.isr &&

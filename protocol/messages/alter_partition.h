@@ -6,6 +6,7 @@
 // With tags 26 and 27, the leader proposes no ISR, but asks for a leader epoch above tag 27. Tag 26 then has its current leader epoch, and the
 // ordinary field has -1, so that a controller that does not know the tags changes nothing and responds with FENCED_LEADER_EPOCH.
 // Tags 28 and 29 are the log end offset and Eligibility::receivers. In the response, tag 28 is Eligibility::shared_end.
+// With tag 30, the leader proposes no ISR, but asks for a partition epoch above the one that it names.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -34,6 +35,7 @@ struct AlterPartitionRequest {
       LeaderEpoch leader_epoch_above{-1};
       Offset shared_end{-1};
       Array<BrokerId> receivers{};
+      bool is_withdrawal = false;
     };
     std::string_view topic_name;
     Uuid topic_id;
@@ -60,6 +62,7 @@ inline void fields(Codec& c, AlterPartitionRequest::TopicData::PartitionData& m)
   c.tag(m.leader_epoch_above, 27, "leader_epoch_above", always());
   c.tag(m.shared_end, 28, "shared_end", always());
   c.tag(m.receivers, 29, "receivers", always());
+  c.tag(m.is_withdrawal, 30, "is_withdrawal", always());
 }
 inline void fields(Codec& c, AlterPartitionRequest::TopicData& m) {
   c.field(m.topic_name, "topic_name", until(1).or_dropped());

@@ -405,6 +405,9 @@ class ReplicationModel {
       answer.outcome = ProposalOutcome::unknown;
     } else if (asked.leader_epoch != state_.leader_epoch) {
       answer.outcome = ProposalOutcome::superseded;
+    } else if (asked.is_withdrawn) {
+      if (asked.partition_epoch == state_.partition_epoch) state_.partition_epoch = state_.partition_epoch.next();
+      answer.state = state_;
     } else if (asked.isr == state_.isr) {
       answer.state = state_;
     } else if (asked.partition_epoch != state_.partition_epoch) {
