@@ -34,6 +34,7 @@ UNIT = [
     ("H11 a", "broker/replica", "LeaderTest.H11*"),
     ("H11 b", "broker/replica", "LeaderTest.H11*"),
     ("H11 c", "broker/peers", "IsrProposerTest.H11*"),
+    ("H11 d", "broker/peers", "IsrProposerTest.H11*"),
     ("H12 a", "broker/replica", "LeaderTest.H12*"),
     ("H12 b", "broker/peers", "IsrProposerTest.H12AndH13*"),
     ("H12 c", "coord/controller", "ControllerCore.*_H12"),

@@ -40,10 +40,10 @@ class GroupHandlersTest : public testing::Test {
     ASSERT_EQ(cluster_.controller(), 1);
   }
   ManualLoop& loop() { return static_cast<ManualLoop&>(broker_->services->get<Loop>()); }
-  void make_topic(const std::string& name) {
+  void make_topic(const std::string& name, int32_t partitions = 2) {
     CreateTopicsRequest::CreatableTopic topic;
     topic.name = name;
-    topic.num_partitions = 2;
+    topic.num_partitions = partitions;
     topic.replication_factor = 1;
     std::vector topics{topic};
     CreateTopicsRequest request;
@@ -352,6 +352,23 @@ TEST_F(GroupHandlersTest, OfAPartitionNamedTwiceTheLastOffsetCounts) {
     EXPECT_EQ(answer->response.topics[0].partitions.size(), version == 0 ? 2u : 1u) << version;
     EXPECT_EQ(fetch("g", static_cast<int16_t>(version == 0 ? 0 : 5))->response.topics[0].partitions[0].committed_offset, Offset(21)) << version;
   }
+}
+
+TEST_F(GroupHandlersTest, TheHeadersOfRewindsDoNotMakeALargeCommitTooLarge) {
+  start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}});
+  make_topic("t", 1001);
+  lead_offsets();
+  const std::string metadata(970, 'm');  // The batch is then about 5 kB below the default of max.message.bytes.
+  std::vector<CommitPartition> partitions(1001);
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    partitions[i].partition_index = PartitionIndex(static_cast<int32_t>(i));
+    partitions[i].committed_metadata = metadata;
+  }
+  std::vector<CommitTopic> topics{{"t", partitions}};
+  OffsetCommitRequest request;
+  request.group_id = "g";
+  request.topics = topics;
+  EXPECT_EQ(broker_->ask<OffsetCommitResponse>(handle_offset_commit, request, 8)->response.topics[0].partitions[0].error_code, ErrorCode::NONE);
 }
 
 // Group "g" with one member, to whom everything is assigned.

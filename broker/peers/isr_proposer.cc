@@ -33,7 +33,7 @@ ProposalOutcome outcome_of(ErrorCode error) {
 }
 
 // Returns the ISR without the replica that was to join. A foreign controller ignores the tag of a withdrawal, but it compares ISRs as
-// lists, so it increments the partition epoch for another order of the members.
+// lists, so it increments the partition epoch for another order of the members. Nothing makes it rewrite an ISR of one member.
 std::vector<BrokerId> isr_of_withdrawal(const IsrProposal& proposal) {
   std::vector<BrokerId> isr = proposal.isr;
   std::erase(isr, proposal.isr[*proposal.joining]);
@@ -74,7 +74,7 @@ void IsrProposer::verify(BrokerId joining, Items items) {
         withdraw(item);
       } else {
         flush_later();
-        item.partition->control().on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
+        item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_sent, std::nullopt);
       }
     }
     flush();
@@ -93,7 +93,7 @@ void IsrProposer::look_whether_written(Item item) {
   const TopicPartition& name = item.partition->name();
   session_.get(znodes::partition_state_path(name.topic, name.partition), Watch::no, [this, item = std::move(item)](ZkOutcome outcome, ZnodeData, const ZnodeStat& stat) mutable {
     if (outcome == ZkOutcome::ok && stat.version == item.proposal.partition_epoch.value) {
-      withdraw(item);
+      withdraw(item);  // The leader then has the controller invalidate the earlier copy.
     } else if (outcome == ZkOutcome::ok) {
       item.verified = true;  // asked again, it is refused for its version, or found to be there
       add(std::move(item));
@@ -192,6 +192,11 @@ void IsrProposer::send(Items items) {
 
 // The proposals stay pending meanwhile, so their partitions commit nothing with the new ISR.
 void IsrProposer::store_stamp(Items items, Result<Answer<AlterPartitionResponse>> answer) {
+  if (!answer && answer.code() == ErrorCode::NOT_CONTROLLER) {
+    flush_later();
+    for (auto& [name, item] : items) item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_sent, std::nullopt);
+    return;
+  }
   if (!answer) return on_answer(std::move(items), answer.code(), nullptr);
   const TermStamp stamp{answer->message.term, answer->message.term_count};
   if (stamp.term != 0 && stamp.term != guard_.term() && !guard_.may_obey(stamp.epoch())) return on_answer(std::move(items), ErrorCode::NOT_CONTROLLER, nullptr);
@@ -223,7 +228,9 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
         state = CommittedPartitionState{data.leader_epoch, data.partition_epoch, {data.isr.begin(), data.isr.end()}, data.leader_recovery_state == 1,
                                         data.has_eligible, data.shared_end};
       if (outcome == ProposalOutcome::failed || (outcome != ProposalOutcome::done && at->second.proposal.is_withdrawn)) flush_later();
-      if (outcome != ProposalOutcome::done)
+      if (outcome != ProposalOutcome::done && at->second.proposal.is_withdrawn)
+        log_warn_every(Duration::seconds(10), "Failed to withdraw an ISR expansion of {}: the controller rejected the request with {}", at->first, name(data.error_code));
+      else if (outcome != ProposalOutcome::done)
         log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));
       at->second.partition->control().on_isr_written(at->second.proposal, outcome, std::move(state));
       items.erase(at);

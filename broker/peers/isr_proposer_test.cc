@@ -233,6 +233,19 @@ TEST_F(IsrProposerTest, H11ARejectedReplicaCountsUntilALateCopyCannotAddIt) {
   EXPECT_FALSE(waits_for_two());
 }
 
+TEST_F(IsrProposerTest, AProposalThatWasNeverSentNeedsNoControllerToBeWithdrawn) {
+  ClusterUpdate update;
+  update.controller = kTwo;  // which has no endpoint
+  update.brokers = {{kOne, {}, {}}};
+  view_.apply(update);
+  let_two_join(5);
+  zookeeper_.erase(znodes::broker_path(kTwo));
+  table_->find(kPartition.topic, kPartition.partition)->control().on_live_brokers({kOne});
+  broker_.loop.advance(Duration::seconds(1));
+  EXPECT_EQ(controller_.unanswered(), 0u);
+  EXPECT_FALSE(waits_for_two());
+}
+
 TEST_F(IsrProposerTest, H11AWithdrawalWorksWithAControllerThatIgnoresItsTag) {
   ASSERT_EQ(table_->become({{kPartition, broker_.topic_id, broker_.registration, testing::ReplicasOnMemory::role(kOne, 5, {kOne, kThree})}}).front(),
             ErrorCode::NONE);

@@ -259,6 +259,7 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       if (std::exchange(pending_->is_withdrawn, false)) effects.propose = pending_;
       if (!guard_on("H14 c")) pending_.reset();
       break;
+    case ProposalOutcome::not_sent: return {pending_, std::nullopt};
     case ProposalOutcome::unknown: effects.isr_update.reset(); [[fallthrough]];
     case ProposalOutcome::failed:
       if (guard_on("H11 c")) pending_->may_be_written = true;

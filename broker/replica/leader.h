@@ -54,9 +54,11 @@ struct IsrProposal {
 enum class ProposalOutcome {
   done,         // the answer carries the new state
   not_applied,  // INELIGIBLE_REPLICA, OPERATION_NOT_ATTEMPTED: this copy changed nothing
-  superseded,   // FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION and their like: newer truth is on its way by LeaderAndIsr; keep what is pending
+  superseded,   // FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION and their like: newer truth is on its way by LeaderAndIsr; keep what is pending,
+                // but repeat the addition after a withdrawal
   failed,       // any other error of the partition: sent again as what is unknown
   unknown,      // lost answer, NOT_CONTROLLER: the same proposal is to be sent again
+  not_sent,     // This attempt did not leave the broker. The proposal is sent again.
 };
 
 class Leader {

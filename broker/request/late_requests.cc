@@ -51,8 +51,8 @@ Key key_of_broker(Call& call) {
     case ApiKey::UPDATE_METADATA:
       return hash_of({"control", client});
     case ApiKey::ALTER_PARTITION:
-      // The body begins with the id of the leader.
-      return hash_of({"isr", text_of(call.body()).substr(0, sizeof(int32_t))});
+      // The body begins with the id and the broker epoch of the leader.
+      return hash_of({"isr", text_of(call.body()).substr(0, sizeof(int32_t) + sizeof(int64_t))});
     case ApiKey::FETCH:
       // These versions lack the broker epoch. Kafka numbers its fetcher threads in the client id.
       if (call.version() >= 15 || !client.starts_with("broker-") ||

@@ -525,6 +525,8 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
         state.isr = asked.isr;
         state.recovering = asked.recovering;
         state.eligibility = eligible_.after(tp, state, asked);
+      } else if (std::ranges::is_permutation(asked.isr, state.isr)) {
+        state.isr = asked.isr;  // A foreign successor recognizes a retry only by this order.
       }
       // A late copy of an earlier proposal must not undo the ones after it.
       if ((asked.is_withdrawal || state != answer.state) &&

@@ -461,14 +461,19 @@ void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutco
       break;
     case Cause::reassignment:
       break;  // its step is proposed again
-    case Cause::alter_partition:
-      // After INVALID_UPDATE_VERSION a leader waits for a newer state. If there is none, because
-      // the write was lost with its connection, the leader must get an error that it retries.
+    case Cause::alter_partition: {
+      // After INVALID_UPDATE_VERSION a leader waits for a newer leader epoch. None follows if the
+      // write was lost with its connection, or if an earlier attempt has succeeded after all. The
+      // leader must then get an error that it retries.
+      const auto& stored = outcome.current;
+      const bool is_retriable =
+          stored && (stored->partition_epoch == proposal.state.partition_epoch ||
+                     (stored->leader_epoch == proposal.state.leader_epoch &&
+                      stored->isr == proposal.state.isr));
       alter_answer_->partitions[*proposal.answer].error =
-          outcome.current && outcome.current->partition_epoch == proposal.state.partition_epoch
-              ? ErrorCode::REQUEST_TIMED_OUT
-              : ErrorCode::INVALID_UPDATE_VERSION;
+          is_retriable ? ErrorCode::REQUEST_TIMED_OUT : ErrorCode::INVALID_UPDATE_VERSION;
       break;
+    }
   }
 }
 

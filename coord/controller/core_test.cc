@@ -230,6 +230,26 @@ TEST(ControllerCore, AWithdrawalInvalidatesALateProposalOrRevealsIt_H11) {
   }
 }
 
+TEST(ControllerCore, AWithdrawalStoresTheOrderButNoOtherMembers) {
+  Cluster cluster;
+  for (const Replicas& isr : {ids({3, 2, 1}), ids({1})}) {
+    AlterIsr withdrawal = cluster.ask(0, isr);
+    withdrawal.is_withdrawal = true;
+    ASSERT_EQ(cluster.alter(1, withdrawal), ErrorCode::NONE);
+    EXPECT_EQ(cluster.at(0).isr, ids({3, 2, 1}));
+  }
+}
+
+TEST(ControllerCore, AProposalWhoseWriteHasSucceededUnnoticedIsRetried) {
+  Cluster cluster;
+  const AlterIsr asked = cluster.ask(0, ids({1, 2}));
+  LeaderAndIsr& stored = cluster.states.at({"t", PartitionIndex(0)});
+  stored.isr = asked.isr;
+  stored.partition_epoch = stored.partition_epoch.next();
+  EXPECT_EQ(cluster.alter(1, asked), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(cluster.alter(1, asked), ErrorCode::NONE);
+}
+
 TEST(ControllerCore, AlterPartitionAheadOfUsMeansAnotherController_H13) {
   Cluster cluster;
   AlterIsr ahead = cluster.ask(0, ids({1, 2}));
