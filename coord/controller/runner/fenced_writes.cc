@@ -169,12 +169,11 @@ void FencedWrites::write_chunk(std::shared_ptr<Chunk> chunk) {
   under_way_ += chunk->indexes.size();
   std::vector<ZkOp> ops = std::move(chunk->ops);
   fenced(std::move(ops), [this, chunk](ZkOutcome outcome) {
+    if (outcome == ZkOutcome::connection_loss) return read_after_loss(chunk->indexes);
     for (size_t index : chunk->indexes) {
       if (outcome == ZkOutcome::ok) {
         outcomes_[index].done = true;
         finish_one();
-      } else if (outcome == ZkOutcome::connection_loss) {
-        read_again(index, true);
       } else {
         write_alone(index);  // one of them failed and took the others along
       }
@@ -185,7 +184,8 @@ void FencedWrites::write_chunk(std::shared_ptr<Chunk> chunk) {
 void FencedWrites::write_alone(size_t index) {
   if (is_create(writes_[index])) return create_alone(index, 0);
   fenced({set_op(writes_[index])}, [this, index](ZkOutcome outcome) {
-    if (outcome != ZkOutcome::ok) return read_again(index, outcome == ZkOutcome::connection_loss);
+    if (outcome == ZkOutcome::connection_loss) return read_after_loss({index});
+    if (outcome != ZkOutcome::ok) return read_again(index, false);
     outcomes_[index].done = true;
     finish_one();
   });
@@ -201,9 +201,18 @@ void FencedWrites::create_alone(size_t index, size_t step) {
       const bool exists = outcome == ZkOutcome::ok || outcome == ZkOutcome::node_exists;
       return create_alone(index, exists ? step + 1 : 0);
     }
-    if (outcome != ZkOutcome::ok) return read_again(index, outcome == ZkOutcome::connection_loss);
+    if (outcome == ZkOutcome::connection_loss) return read_after_loss({index});
+    if (outcome != ZkOutcome::ok) return read_again(index, false);
     outcomes_[index].done = true;
     finish_one();
+  });
+}
+
+// A read from another ZooKeeper server can overtake the lost write. An empty transaction cannot, and the reads then follow both.
+void FencedWrites::read_after_loss(std::vector<size_t> indexes) {
+  fenced({}, [this, indexes = std::move(indexes)](ZkOutcome outcome) mutable {
+    if (outcome == ZkOutcome::connection_loss) return read_after_loss(std::move(indexes));
+    for (const size_t index : indexes) read_again(index, true);
   });
 }
 

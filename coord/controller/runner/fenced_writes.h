@@ -44,6 +44,7 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   void write_chunk(std::shared_ptr<Chunk> chunk);
   void write_alone(size_t index);
   void create_alone(size_t index, size_t step);
+  void read_after_loss(std::vector<size_t> indexes);
   void read_again(size_t index, bool may_be_done);
   // Its state znode is missing: with its topic?
   void look_for_topic(size_t index);
