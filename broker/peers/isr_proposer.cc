@@ -193,6 +193,7 @@ void IsrProposer::send(Items items) {
 // The proposals stay pending meanwhile, so their partitions commit nothing with the new ISR.
 void IsrProposer::store_stamp(Items items, Result<Answer<AlterPartitionResponse>> answer) {
   if (!answer && answer.code() == ErrorCode::NOT_CONTROLLER) {
+    // A request fails with this code only if it has no recipient.
     flush_later();
     for (auto& [name, item] : items) item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_sent, std::nullopt);
     return;
@@ -228,7 +229,7 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
         state = CommittedPartitionState{data.leader_epoch, data.partition_epoch, {data.isr.begin(), data.isr.end()}, data.leader_recovery_state == 1,
                                         data.has_eligible, data.shared_end};
       if (outcome == ProposalOutcome::failed || (outcome != ProposalOutcome::done && at->second.proposal.is_withdrawn)) flush_later();
-      if (outcome != ProposalOutcome::done && at->second.proposal.is_withdrawn)
+      if (outcome != ProposalOutcome::done && outcome != ProposalOutcome::superseded && at->second.proposal.is_withdrawn)
         log_warn_every(Duration::seconds(10), "Failed to withdraw an ISR expansion of {}: the controller rejected the request with {}", at->first, name(data.error_code));
       else if (outcome != ProposalOutcome::done)
         log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));

@@ -24,6 +24,12 @@
 
 namespace quokka {
 
+// A leader recognizes a late fetch by its client id, so each connection to it needs another one.
+static LinkSettings link_of(LinkSettings link, size_t index, bool by_id) {
+  link.client_id += fmt::format("-{}{}", index, by_id ? "" : "-by-name");
+  return link;
+}
+
 // On the loop of its lane.
 class ReplicaFetchers::Fetcher {
  public:
@@ -36,7 +42,7 @@ class ReplicaFetchers::Fetcher {
         loop_(lane.loop),
         source_(std::get<BrokerId>(key)),
         by_id_(by_id),
-        link_(lane.loop, lane.streams, ports_.view, settings_.link) {}
+        link_(lane.loop, lane.streams, ports_.view, link_of(settings_.link, std::get<size_t>(key), by_id)) {}
 
   // Any thread.
   void post(Task task) { scope_.post(std::move(task)); }
@@ -424,7 +430,7 @@ void ReplicaFetchers::Fetcher::on_fetched(Result<Answer<FetchResponse>> answer) 
   if (error != ErrorCode::NONE) {
     const bool session_lost = error == ErrorCode::FETCH_SESSION_ID_NOT_FOUND || error == ErrorCode::INVALID_FETCH_SESSION_EPOCH ||
                               error == ErrorCode::FETCH_SESSION_TOPIC_ID_ERROR;
-    end_session();
+    end_session(answer ? 0 : session_.id());  // A late copy of the request then finds no session.
     if (session_lost) return wake();
     log_warn_every(Duration::seconds(10), "Error in response for fetch request: fetching from broker {} failed. Retrying. Cause: {}", source_,
                    answer ? std::string(name(error)) : answer.error().message);

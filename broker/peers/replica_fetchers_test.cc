@@ -49,6 +49,7 @@ class ReplicaFetchersTest : public ::testing::Test {
     settings.self = kOne;
     settings.versions = versions;
     settings.link.listener = "PLAINTEXT";
+    settings.link.client_id = "broker-1-fetcher";
     settings.backoff = kBackoff;
     fetchers_ = std::make_unique<ReplicaFetchers>(settings, ReplicaFetchers::Ports{{{fetcher_loop_, leader_}}, broker_.pool, view_, broker_epoch_, throttle_,
                                                                                    broker_.metrics});
@@ -531,7 +532,8 @@ TEST_F(ReplicaFetchersTest, ALostSessionBeginsAnewAtOnceALostConnectionAfterAWhi
   EXPECT_EQ(leader_.unanswered(), 0u);
   advance(kBackoff);
   ASSERT_EQ(leader_.unanswered(), 1u);
-  EXPECT_EQ(expect().session_id, 0);
+  EXPECT_EQ(expect().session_id, 77) << "the leader closes the session in which a late copy could run";
+  EXPECT_EQ(expect().session_epoch, 0);
   EXPECT_EQ(expect().topics[0].partitions[0].fetch_offset, Offset(1));
   EXPECT_EQ(leader_.connections(), 2u);
 }
@@ -609,6 +611,8 @@ TEST_F(ReplicaFetchersTest, TopicsWithoutIdAreFetchedByNameAndTakeTheBrokerEpoch
   broker_.topic_id = id;
   follow(3, {1});
   ASSERT_EQ(leader_.unanswered(), 2u);
+  EXPECT_EQ(leader_.requests()[0].client_id, "broker-1-fetcher-0-by-name");
+  EXPECT_EQ(leader_.requests()[1].client_id, "broker-1-fetcher-0");
   answer({{.records = leader_batches(0, 1, 3), .topic_id = id}});
   EXPECT_EQ(leader_.version(), 17);
   EXPECT_EQ(expect().replica_state.replica_epoch, BrokerEpoch(55));

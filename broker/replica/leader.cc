@@ -184,12 +184,16 @@ Leader::Effects Leader::on_synced(Offset synced_end, MonoTime now) {
   return {std::nullopt, advance_high_watermark(now)};
 }
 
+bool Leader::is_outdated(const ReplicaFetch& fetch) const {
+  return guard_on("H17 a") && is_replica(fetch.follower) && fetch.broker_epoch.value >= 0 && fetch.broker_epoch < followers_.at(fetch.follower).broker_epoch;
+}
+
 Leader::Effects Leader::on_follower_fetch(const ReplicaFetch& fetch, MonoTime now) {
   const auto found = followers_.find(fetch.follower);
   if (found == followers_.end()) return {};
   Follower& follower = found->second;
   note_sharing(fetch.follower, follower, now);
-  if (guard_on("H17 a") && fetch.broker_epoch.value >= 0 && fetch.broker_epoch < follower.broker_epoch) return {};
+  if (is_outdated(fetch)) return {};
   if (fetch.broker_epoch > follower.broker_epoch) follower.refused_until = {};
   if (fetch.fetch_offset >= log_end_) {
     follower.last_caught_up = std::max(follower.last_caught_up, now);
@@ -234,7 +238,7 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       if (proposal.isr == committed_.isr) effects.isr_update.reset();
       committed_ = *answer;
       if (proposal.joining && !in_isr(proposal.isr[*proposal.joining])) {
-        effects.isr_update.reset();  // The rejection was counted.
+        effects.isr_update.reset();  // The rejection has been counted as a failed update.
         followers_.at(proposal.isr[*proposal.joining]).refused_until = now + kRefusalPause;
       }
       for (const BrokerId id : proposal.receivers) followers_.at(id).sharing = Sharing::recorded;

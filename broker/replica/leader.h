@@ -57,7 +57,7 @@ enum class ProposalOutcome {
   superseded,   // FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION and their like: newer truth is on its way by LeaderAndIsr; keep what is pending,
                 // but repeat the addition after a withdrawal
   failed,       // any other error of the partition: sent again as what is unknown
-  unknown,      // lost answer, NOT_CONTROLLER: the same proposal is to be sent again
+  unknown,      // lost answer, NOT_CONTROLLER in a response: the same proposal is to be sent again
   not_sent,     // This attempt did not leave the broker. The proposal is sent again.
 };
 
@@ -145,6 +145,8 @@ class Leader {
   int32_t effective_min_isr() const;
   // True if the replica is in the ISR, or if its addition is in flight.
   bool in_maximal_isr(BrokerId id) const;
+  // True if the follower has since fetched with a later broker epoch.
+  bool is_outdated(const ReplicaFetch& fetch) const;
   bool has_proposal_in_flight() const { return pending_.has_value(); }
 
  private:

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/request/client_traits.h"
+#include "protocol/base/bytes.h"
 #include "protocol/base/guard.h"
 #include "protocol/messages/consumer_group_heartbeat.h"
 #include "protocol/messages/describe_cluster.h"
@@ -16,6 +17,7 @@
 #include "protocol/messages/share_acknowledge.h"
 #include "protocol/messages/share_fetch.h"
 #include "protocol/messages/share_group_heartbeat.h"
+#include "protocol/messages/sync_group.h"
 #include "protocol/wire/reader.h"
 
 namespace quokka {
@@ -43,6 +45,14 @@ Key decoded(Call& call, KeyOf key_of) {
   return request ? key_of(*request) : Key();
 }
 
+// `fetch` has version 15 or later.
+bool is_incremental(Call& fetch) {
+  constexpr size_t kSessionEpochAt = 17;
+  const Bytes body = fetch.body();
+  return body.size() >= kSessionEpochAt + sizeof(int32_t) &&
+         load_be<int32_t>(body.data() + kSessionEpochAt) > 0;
+}
+
 Key key_of_broker(Call& call) {
   const std::string_view client = call.client_id();
   switch (static_cast<ApiKey>(call.api_key())) {
@@ -54,9 +64,10 @@ Key key_of_broker(Call& call) {
       // The body begins with the id and the broker epoch of the leader.
       return hash_of({"isr", text_of(call.body()).substr(0, sizeof(int32_t) + sizeof(int64_t))});
     case ApiKey::FETCH:
-      // These versions lack the broker epoch. Kafka numbers its fetcher threads in the client id.
-      if (call.version() >= 15 || !client.starts_with("broker-") ||
-          client.find("-fetcher-") == std::string_view::npos)
+      // The client id has the number of the fetcher. From version 15 on, a late incremental fetch
+      // is recognized by its session or its broker epoch, and so needs no lock here.
+      if (!client.starts_with("broker-") || client.find("-fetcher-") == std::string_view::npos ||
+          (call.version() >= 15 && is_incremental(call)))
         return {};
       return hash_of({"fetch", client});
     case ApiKey::DESCRIBE_CLUSTER:
@@ -86,6 +97,8 @@ Key key_of_member(Call& call) {
         return named("join", request.group_id,
                      request.member_id.empty() ? request.group_instance_id : request.member_id);
       });
+    case ApiKey::SYNC_GROUP:
+      return decoded<SyncGroupRequest>(call, member("join"));
     case ApiKey::CONSUMER_GROUP_HEARTBEAT:
       return decoded<ConsumerGroupHeartbeatRequest>(call, member("heartbeat"));
     case ApiKey::SHARE_GROUP_HEARTBEAT:

@@ -11,12 +11,14 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/fetch.h"
 #include "protocol/messages/incremental_alter_configs.h"
 #include "protocol/messages/join_group.h"
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/share_acknowledge.h"
 #include "protocol/messages/share_fetch.h"
 #include "protocol/messages/stop_replica.h"
+#include "protocol/messages/sync_group.h"
 #include "protocol/messages/update_metadata.h"
 
 namespace quokka::late_requests_test {
@@ -28,9 +30,10 @@ class LateRequestsTest : public testing::Test {
 
   template <class Request>
   bool admit(LateRequests& requests, const Request& request, int64_t connected_at) {
+    const auto outcome = std::make_shared<CallOutcome>();
+    outcome->client_id = client_id_;
     CallForTest call(loop_, static_cast<int16_t>(Request::kApiKey), Request::kVersionMax,
-                     flatten(*encode(request, Request::kVersionMax)),
-                     std::make_shared<CallOutcome>());
+                     flatten(*encode(request, Request::kVersionMax)), outcome);
     call.peer().connected_at = MonoTime{connected_at};
     call.peer().software_name = software_;
     call.peer().last_request_at = last_request_at_;
@@ -47,6 +50,7 @@ class LateRequestsTest : public testing::Test {
 
   ManualLoop loop_;
   MonoTime changed_at_{}, last_request_at_{};
+  std::string client_id_;
   std::string software_ = "apache-kafka-java";
 };
 
@@ -65,6 +69,20 @@ TEST_F(LateRequestsTest, A10TheIsrProposalsOfOneLeaderKeepTheirOrder) {
   EXPECT_FALSE(is_refused(late, newer));
 }
 
+TEST_F(LateRequestsTest, A10TheFullFetchesOfAFollowerKeepTheirOrder) {
+  FetchRequest full, incremental;
+  full.session_id = incremental.session_id = 7;
+  full.session_epoch = 0;
+  incremental.session_epoch = 1;
+  EXPECT_FALSE(is_refused(full, full));
+  client_id_ = "broker-2-fetcher-0";
+  EXPECT_TRUE(is_refused(full, full));
+  EXPECT_FALSE(is_refused(incremental, full));
+  // Release 0.4.0 has one client id for all its connections.
+  client_id_ = "broker-2-fetcher";
+  EXPECT_FALSE(is_refused(full, full));
+}
+
 TEST_F(LateRequestsTest, A10TheRequestsOfOneMemberKeepTheirOrder) {
   OffsetCommitRequest commit, next;
   EXPECT_TRUE(is_refused(commit, next));
@@ -78,6 +96,9 @@ TEST_F(LateRequestsTest, A10TheRequestsOfOneMemberKeepTheirOrder) {
   EXPECT_FALSE(is_refused(join, join));
   join.group_instance_id = "static";
   EXPECT_TRUE(is_refused(join, join));
+  SyncGroupRequest sync;
+  sync.member_id = join.member_id = "a";
+  EXPECT_TRUE(is_refused(sync, join));
 
   ShareAcknowledgeRequest acknowledge;
   ShareFetchRequest fetch;

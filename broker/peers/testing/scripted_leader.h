@@ -29,6 +29,7 @@ class ScriptedLeader final : public Streams {
     int32_t correlation_id = 0;
     std::vector<uint8_t> body;
     size_t connection = 0;
+    std::string client_id;
   };
   bool refuse = false;  // connections
 
@@ -98,7 +99,8 @@ class ScriptedLeader final : public Streams {
         size_t body_at = 0;
         const auto header = decode_request_header(frame, entry->request_header_version(version), body_at);
         leader.requests_.push_back(
-            {entry->key, version, header->correlation_id, {frame.begin() + static_cast<ptrdiff_t>(body_at), frame.end()}, index});
+            {entry->key, version, header->correlation_id, {frame.begin() + static_cast<ptrdiff_t>(body_at), frame.end()}, index,
+             std::string(header->client_id.value_or(""))});
       }
     }
     void arrive(Bytes bytes) {
