@@ -78,6 +78,7 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   }
   if (query.knows_diverging_epochs) read.copier = query.replica;
   read.replica = query.replica;
+  read.copier_epoch = query.replica_epoch;
   read.copier_log_start = wish.follower_log_start;
   Result<Partition::ReadAnswer> snapshot = partition.read(read);
   if (!snapshot) {

@@ -24,7 +24,7 @@
 
 namespace quokka {
 
-// A leader recognizes a late fetch by its client id, so each connection to it needs another one.
+// A leader recognizes a late fetch by its client id, so each fetcher needs its own.
 static LinkSettings link_of(LinkSettings link, size_t index, bool by_id) {
   link.client_id += fmt::format("-{}{}", index, by_id ? "" : "-by-name");
   return link;
@@ -354,14 +354,14 @@ void ReplicaFetchers::Fetcher::fetch() {
   if (in_flight_ || waits_for_disk()) return;
   pass_on_partitions();
   if (partitions_.empty()) {
-    end_session();
+    end_session(session_.id());
     return link_.drop();
   }
   // While another broker may be registered under this id, the leader would take this replica's offsets for that broker's.
   if (guard_on("H33 i") && ports_.broker_epoch.load() < 0) return wake_at(loop_.now() + kRegistrationPause);
   ClientConnection* connection = link_.to(source_);
   if (connection == nullptr) {
-    end_session();
+    end_session(session_.id());
     const FetchRetry::Decision decision = link_retry_.on_refused(ErrorCode::BROKER_NOT_AVAILABLE, loop_.now(), settings_.backoff);
     if (decision.warn)
       log_warn_every(Duration::seconds(10), "Waiting for leader broker {}: it is unavailable, so its partitions cannot be fetched", source_);

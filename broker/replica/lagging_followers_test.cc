@@ -51,6 +51,11 @@ TEST(LaggingFollowersTest, E6ANewLeaderKnowsWhatItsOwnLeaderHadPurged) {
   const auto response = broker.fetch_as(kThree, 5);
   ASSERT_TRUE(response->diverging);
   EXPECT_EQ(response->diverging->end_offset, Offset(0));
+
+  EXPECT_FALSE(broker.fetch_as(kThree, 6, BrokerEpoch(2))->diverging);
+  ASSERT_TRUE(broker.fetch_as(kThree, 0, BrokerEpoch(1)).ok());
+  EXPECT_TRUE(broker.fetch_as(kThree, 5, BrokerEpoch(2))->diverging)
+      << "a late fetch from before a restart begins no new copy";
 }
 
 TEST(LaggingFollowersTest, TheOutdatedLogStaysUntilTheReplicaIsInSync) {

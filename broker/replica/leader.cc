@@ -184,8 +184,8 @@ Leader::Effects Leader::on_synced(Offset synced_end, MonoTime now) {
   return {std::nullopt, advance_high_watermark(now)};
 }
 
-bool Leader::is_outdated(const ReplicaFetch& fetch) const {
-  return guard_on("H17 a") && is_replica(fetch.follower) && fetch.broker_epoch.value >= 0 && fetch.broker_epoch < followers_.at(fetch.follower).broker_epoch;
+bool Leader::is_outdated(BrokerId follower, BrokerEpoch epoch) const {
+  return guard_on("H17 a") && is_replica(follower) && epoch.value >= 0 && epoch < followers_.at(follower).broker_epoch;
 }
 
 Leader::Effects Leader::on_follower_fetch(const ReplicaFetch& fetch, MonoTime now) {
@@ -193,7 +193,7 @@ Leader::Effects Leader::on_follower_fetch(const ReplicaFetch& fetch, MonoTime no
   if (found == followers_.end()) return {};
   Follower& follower = found->second;
   note_sharing(fetch.follower, follower, now);
-  if (is_outdated(fetch)) return {};
+  if (is_outdated(fetch.follower, fetch.broker_epoch)) return {};
   if (fetch.broker_epoch > follower.broker_epoch) follower.refused_until = {};
   if (fetch.fetch_offset >= log_end_) {
     follower.last_caught_up = std::max(follower.last_caught_up, now);

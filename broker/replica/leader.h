@@ -146,7 +146,7 @@ class Leader {
   // True if the replica is in the ISR, or if its addition is in flight.
   bool in_maximal_isr(BrokerId id) const;
   // True if the follower has since fetched with a later broker epoch.
-  bool is_outdated(const ReplicaFetch& fetch) const;
+  bool is_outdated(BrokerId follower, BrokerEpoch epoch) const;
   bool has_proposal_in_flight() const { return pending_.has_value(); }
 
  private:

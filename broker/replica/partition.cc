@@ -489,7 +489,7 @@ Result<Partition::ReadAnswer> PartitionMonitor::read(const Read& read) {
 }
 
 void PartitionMonitor::check_purges(const Read& read, ReadAnswer& answer) {
-  if (read.copier.value < 0 || !leading() || (read.follower && leading()->is_outdated(*read.follower))) return;
+  if (read.copier.value < 0 || !leading() || leading()->is_outdated(read.copier, read.copier_epoch)) return;
   const Log& log = *log_->log;
   const PurgedRecords& purged = log.compaction().purged();
   // A new replica of a tiered topic starts in the middle of the log, with the leader's producer state.

@@ -129,6 +129,7 @@ class Partition {
     std::optional<ReplicaFetch> follower;  // set: the fetch is a replica's
     // Set for a replica that obeys a diverging epoch. Unlike `follower`, it is also set when a parked fetch reads again.
     BrokerId copier{};
+    BrokerEpoch copier_epoch{};
     Offset copier_log_start{};
     BrokerId replica{};  // Like `copier`, but for any version of the request.
     bool is_inspection = false;

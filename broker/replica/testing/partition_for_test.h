@@ -115,6 +115,7 @@ class ReplicasOnMemory {
     read.last_fetched_epoch = LeaderEpoch(last_epoch);
     read.follower = ReplicaFetch{follower, epoch, Offset(offset), Offset(0), true};
     read.copier = follower;
+    read.copier_epoch = epoch;
     read.replica = follower;
     return partition()->read(read);
   }

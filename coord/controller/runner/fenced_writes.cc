@@ -208,7 +208,8 @@ void FencedWrites::create_alone(size_t index, size_t step) {
   });
 }
 
-// A read from another ZooKeeper server can overtake the lost write. An empty transaction cannot, and the reads then follow both.
+// A read from another ZooKeeper server can overtake the lost write. A transaction with only the epoch check cannot, so the reads after it
+// see the write's result.
 void FencedWrites::read_after_loss(std::vector<size_t> indexes) {
   fenced({}, [this, indexes = std::move(indexes)](ZkOutcome outcome) mutable {
     if (outcome == ZkOutcome::connection_loss) return read_after_loss(std::move(indexes));
