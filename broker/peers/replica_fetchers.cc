@@ -24,12 +24,6 @@
 
 namespace quokka {
 
-// A leader recognizes a late fetch by its client id, so each fetcher needs its own.
-static LinkSettings link_of(LinkSettings link, size_t index, bool by_id) {
-  link.client_id += fmt::format("-{}{}", index, by_id ? "" : "-by-name");
-  return link;
-}
-
 // On the loop of its lane.
 class ReplicaFetchers::Fetcher {
  public:
@@ -42,7 +36,7 @@ class ReplicaFetchers::Fetcher {
         loop_(lane.loop),
         source_(std::get<BrokerId>(key)),
         by_id_(by_id),
-        link_(lane.loop, lane.streams, ports_.view, link_of(settings_.link, std::get<size_t>(key), by_id)) {}
+        link_(lane.loop, lane.streams, ports_.view, settings_.link_of(std::get<size_t>(key), by_id)) {}
 
   // Any thread.
   void post(Task task) { scope_.post(std::move(task)); }

@@ -34,6 +34,13 @@ class ReplicaFetchers final : public Fetchers {
     int32_t response_bytes_max = 10 << 20;              // replica.fetch.response.max.bytes
     int32_t partition_bytes_max = 1 << 20;              // replica.fetch.max.bytes
     Duration backoff = Duration::millis(1000);          // replica.fetch.backoff.ms
+
+    // A leader recognizes a late fetch by its client id, so each fetcher needs its own.
+    LinkSettings link_of(size_t index, bool by_id) const {
+      LinkSettings own = link;
+      own.client_id += "-" + std::to_string(index) + (by_id ? "" : "-by-name");
+      return own;
+    }
   };
   // A loop with the streams of its sockets.
   struct Lane {
