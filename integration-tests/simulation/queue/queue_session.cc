@@ -126,7 +126,7 @@ void QueueSession::probe() {
   request.replica_id = BrokerId(-1);
   request.topics = topics;
   probed_ = assigned_;
-  send<ListOffsetsResponse>(connection_, request, 7, [this](auto response) {
+  send<ListOffsetsResponse>(connection_, request, 7, scope_.bind([this](auto response) {
     const Partitions before = std::exchange(confirmed_, {});
     const auto deliveries = std::exchange(unprobed_, {});
     if (!response) {
@@ -144,7 +144,7 @@ void QueueSession::probe() {
         client_.checker.on_leader_epoch_known(delivery, before.at(name).leader_epoch);
     }
     step_after(client_.up_to(client_.pause_max));
-  });
+  }));
 }
 
 bool QueueSession::has_due_acks(bool renewals_only) const {
@@ -208,7 +208,8 @@ void QueueSession::fetch() {
     request.batch_size = static_cast<int32_t>(client_.between(1, request.max_records));
     request.share_acquire_mode = static_cast<int8_t>(client_.between(0, 1));
   }
-  send<ShareFetchResponse>(connection_, request, 2, [this](auto got) { on_fetched(got); });
+  send<ShareFetchResponse>(connection_, request, 2,
+                           scope_.bind([this](auto got) { on_fetched(got); }));
 }
 
 void QueueSession::on_fetched(const Result<Answer<ShareFetchResponse>>& response) {
@@ -279,7 +280,7 @@ void QueueSession::acknowledge(int32_t epoch) {
   request.share_session_epoch = epoch;
   request.topics = topics.finish();
   send<ShareAcknowledgeResponse>(connection_, request, 2,
-                                 [this](auto response) { on_acknowledged(response); });
+                                 scope_.bind([this](auto response) { on_acknowledged(response); }));
 }
 
 void QueueSession::on_acknowledged(const Result<Answer<ShareAcknowledgeResponse>>& response) {

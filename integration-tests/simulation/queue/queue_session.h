@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "integration-tests/simulation/queue/queue_checker.h"
+#include "protocol/base/scope.h"
 #include "protocol/base/uuid.h"
 #include "protocol/client/client_connection.h"
 #include "protocol/client/typed_call.h"
@@ -108,6 +109,7 @@ class QueueSession {
   bool has_lost_opening_ = false;
   MonoTime requested_;
   Acks held_, sent_;
+  Scope scope_;  // The callback of a request that has failed outlives the connection.
 };
 
 }  // namespace quokka
