@@ -105,12 +105,12 @@ void Connection::check_deadlines(MonoTime now) {
   if (is_muted_ && order_.size() == 0 && writer_.empty() && transport_->peer_has_closed()) return close("the client left while it was throttled");
   if (size_filled_ > 0) {
     // The peer's time does not run while this connection does not read.
-    if (!may_read() || read_wait_ == ReadWait::budget || is_readable_) {
+    if (!may_read() || read_wait_ == ReadWait::budget) {
       frame_begun_ = last_read_ = now;
     } else {
       auto filled = static_cast<int64_t>(frame_.filled());
       Duration allowed = settings.frame_timeout + Duration::micros(filled * 1000000 / settings.frame_bytes_per_second_min);
-      if (now - frame_begun_ > allowed || now - last_read_ > settings.frame_timeout) {
+      if (readable_since_.value_or(now) - frame_begun_ > allowed || (!readable_since_ && now - last_read_ > settings.frame_timeout)) {
         log_warn_every_for(peer_->address, kLogInterval, "Connection from {} closed: the client sent only {} of {} bytes of a request in {} s",
                            name(), frame_.filled(), in_frame() ? frame_.size() : 4, (now - frame_begun_).to_millis() / 1000);
         return close("a request came too slowly");
@@ -156,7 +156,7 @@ void Connection::wait_for_bytes() {
 }
 
 void Connection::on_readable() {
-  is_readable_ = true;
+  if (!readable_since_) readable_since_ = lane_.loop.now();
   request_turn();
 }
 
@@ -402,7 +402,11 @@ void Connection::on_work_done(Duration took, Duration offloaded) {
 
 void Connection::take_turn() {
   turns_.begin();
-  if (std::exchange(is_readable_, false)) read_turn();
+  if (const std::optional<MonoTime> since = std::exchange(readable_since_, std::nullopt)) {
+    // The wait for a turn does not count against the peer's deadline.
+    if (size_filled_ > 0) frame_begun_ = frame_begun_ + (lane_.loop.now() - std::max(*since, frame_begun_));
+    read_turn();
+  }
   wants_turn_ = false;
   pump();
   turns_.end();

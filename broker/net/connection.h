@@ -172,7 +172,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   ClientSoftware software_;  // under which ConnectionMetrics counts this connection
 
   ConnectionTurns turns_{lane_.loop, lane_.accounts, *peer_};
-  bool is_readable_ = false;  // The next turn reads.
+  std::optional<MonoTime> readable_since_;  // If it is set, the next turn reads.
   bool wants_turn_ = false;   // The current turn has left work for another one.
 
   ConnectionState state_;
