@@ -136,7 +136,8 @@ void Listener::wait(Socket& socket) {
     const auto self = weak.lock();
     if (!self || self->stopped_) return;
     if (error) return self->try_again_later(socket, kRetry);
-    // This socket's backlog was empty. In a longer one, a place that becomes free now and then does not help a broker at the end.
+    // A socket stops counting as full once there is room and its backlog is empty, as this socket's was during the wait. Room alone is
+    // not enough, because a broker's connection at the end of a long backlog would not get one of the few places that become free.
     for (const auto& each : self->sockets_) {
       if (each->full_since && self->has_room() && (each.get() == &socket || !has_backlog(each->acceptor.native_handle()))) each->full_since.reset();
     }

@@ -208,8 +208,8 @@ void FencedWrites::create_alone(size_t index, size_t step) {
   });
 }
 
-// A read from another ZooKeeper server can overtake the lost write. A transaction with only the epoch check cannot, so the reads after it
-// see the write's result.
+// After a connection loss the session may use another ZooKeeper server, which answers reads before it has applied the lost write.
+// ZooKeeper orders all transactions, so one with only the epoch check is a barrier, after which reads see the result of that write.
 void FencedWrites::read_after_loss(std::vector<size_t> indexes) {
   fenced({}, [this, indexes = std::move(indexes)](ZkOutcome outcome) mutable {
     if (outcome == ZkOutcome::connection_loss) return read_after_loss(std::move(indexes));

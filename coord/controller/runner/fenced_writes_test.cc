@@ -4,6 +4,7 @@
 
 #include <optional>
 
+#include "coord/controller/runner/state_znode.h"
 #include "coord/session/compare_and_set.h"
 #include "coord/session/testing/fake_zookeeper.h"
 #include "protocol/base/testing/manual_loop.h"
@@ -62,6 +63,28 @@ TEST_F(FencedWritesTest, ADistrustedLogIsRecordedBeforeTheElectionThatItLoses) {
   ASSERT_TRUE(server_.has(record));
   EXPECT_EQ(*znodes::parse_removal_record(record, *server_.data(record)), distrusted);
   EXPECT_EQ(await_end(), WritesEnd::done);
+}
+
+TEST_F(FencedWritesTest, ALostStateWriteIsReadOnlyAfterALaterTransaction) {
+  const std::string path = "/brokers/topics/t/partitions/0/state";
+  const LeaderAndIsr state{.leader = BrokerId(1),
+                           .leader_epoch = LeaderEpoch(1),
+                           .isr = {BrokerId(1)},
+                           .controller_epoch = ControllerEpoch(1),
+                           .partition_epoch = PartitionEpoch(0)};
+  server_.put(path, "before");
+  server_.forget_writes();
+  Effects effects;
+  effects.state_writes = {{{"t", PartitionIndex(0)}, state}};
+  session_.lose_writes(1, false);
+  bool is_done = false;
+  FencedWrites::perform(session_, 0, effects,
+                        [&](WritesEnd, const auto& outcomes) { is_done = outcomes.at(0).done; });
+  // The session's new server applies the lost write only when a transaction follows it.
+  while (server_.writes().empty()) ASSERT_TRUE(loop_.run_one());
+  server_.put(path, state_znode(state));
+  await_end();
+  EXPECT_TRUE(is_done);
 }
 
 TEST_F(FencedWritesTest, AnExpiryEndsAnEdit) {
