@@ -80,6 +80,10 @@ void answer(CallPtr call, const AlterIsrAnswer& outcome, const TopicNames& names
 
 void handle(CallPtr call, Decoded<AlterPartitionRequest> decoded, ControllerRunner& controller) {
   using Asked = AlterPartitionRequest::TopicData;
+  if (!controller.is_active()) return answer(std::move(call), {ErrorCode::NOT_CONTROLLER, {}}, {});
+  // The leader may have given this request up in an earlier term of this broker, and have sent its retry to the controller in between.
+  const MonoTime connected_at = call->peer().connected_at;
+  if (connected_at != MonoTime() && connected_at < controller.elected_at()) return call->close(kRequestMayBeLate);
   NamedMemory memory;
   memory.add_all(decoded.request.topics, &Asked::topic_name, &Asked::partitions);
   if (!memory.reserve(call, decoded.arena.bytes_used())) return;

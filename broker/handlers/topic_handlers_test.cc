@@ -418,5 +418,19 @@ TEST_F(TopicHandlersTest, WhatBrokersAskOfTheController) {
   EXPECT_EQ(answer->response.topics[0].partitions[1].error_code, ErrorCode::UNKNOWN_TOPIC_ID);
 }
 
+TEST_F(TopicHandlersTest, A10AnIsrProposalOnAConnectionFromBeforeTheElectionMayBeLate) {
+  const auto is_dropped = [&](MonoTime connected_at) {
+    CallUnderTest call(cluster_.loop, AlterPartitionRequest(), 3);
+    CallPtr taken = call.take();
+    taken->peer().connected_at = connected_at;
+    handle_alter_partition(*brokers_[1]->services, std::move(taken));
+    cluster_.loop.advance(Duration::seconds(1));
+    return call.outcome().closed.has_value();
+  };
+  const MonoTime elected_at = brokers_[1]->node.runner.elected_at();
+  EXPECT_TRUE(is_dropped(elected_at - Duration::micros(1)));
+  EXPECT_FALSE(is_dropped(cluster_.loop.now()));
+}
+
 }  // namespace
 }  // namespace quokka

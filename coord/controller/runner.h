@@ -69,6 +69,8 @@ class ControllerRunner {
 
   // Any thread. True from the election until the resignation, also while the new controller still reads.
   bool is_active() const { return published_->active.load(std::memory_order_acquire); }
+  // The time of this broker's latest election. Call is_active() first.
+  MonoTime elected_at() const { return {published_->elected_us.load()}; }
   // Any thread. Who /controller names, as read last; -1 none.
   BrokerId controller_id() const { return BrokerId(published_->controller_id.load(std::memory_order_acquire)); }
   // Any thread. Set when this process must not go on, with the reason: a KRaft controller holds the cluster. The wiring stops the broker.
@@ -147,6 +149,7 @@ class ControllerRunner {
   class Shell;  // everything that runs on the loop
   struct Published {
     std::atomic<bool> active{false};
+    std::atomic<int64_t> elected_us{0};
     std::atomic<int32_t> controller_id{-1};
   };
 

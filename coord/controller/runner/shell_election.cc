@@ -248,6 +248,7 @@ void ControllerRunner::Shell::elected(ControllerEpoch epoch, int32_t epoch_versi
   term_stamp_ = TermStamp::begin(epoch, ports_.random.next());
   must_check_successor_ = true;
   marks_ = Marks();
+  published_->elected_us.store(ports_.loop.now().us);
   published_->active.store(true, std::memory_order_release);
   publish_controller(config_.controller.id);
   log_info("broker {} is the controller, epoch {}", config_.controller.id, epoch);
