@@ -51,6 +51,8 @@ struct FetchQuery {
 
   BrokerId replica{-1};  // not negative if a follower fetches
   BrokerEpoch replica_epoch;
+  // The follower has sent the request after this time, when it connected or sent the previous one.
+  MonoTime sent_after{};
   bool knows_diverging_epochs = false;
   bool leader_only = true;
   bool is_inspection = false;  // A replica without a role responds too.

@@ -125,6 +125,20 @@ class FetchReaderTest : public ::testing::Test {
   std::weak_ptr<PendingFetch> pending_;
 };
 
+TEST_F(FetchReaderTest, H17AFetchWithoutABrokerEpochMustBeNewerThanTheFollowersReturn) {
+  ClusterUpdate update;
+  update.brokers = {BrokerView{kOne, {}, std::nullopt}, BrokerView{kTwo, {}, std::nullopt}};
+  update.received_at = on_.loop.now() + Duration::seconds(1);
+  view_.apply(update);
+  query_.replica = kTwo;
+  query_.isolation = Isolation::log_end;
+  fetch(3);
+  EXPECT_TRUE(on_.proposals.all.empty());
+  query_.sent_after = update.received_at;
+  fetch(3);
+  EXPECT_EQ(on_.proposals.all.size(), 2U);
+}
+
 TEST_F(FetchReaderTest, AnUnknownPartitionEndsOnlyTheWaitOfAFollower) {
   ClusterUpdate update;
   update.brokers = view_.get()->brokers();

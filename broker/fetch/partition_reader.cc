@@ -69,16 +69,19 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   read.leader_only = query.leader_only;
   read.is_inspection = query.is_inspection;
   if (query.is_from_replica() && pass.is_first) {
-    read.follower = ReplicaFetch{query.replica,
-                                 query.replica_epoch,
-                                 wish.fetch_offset,
-                                 wish.follower_log_start,
-                                 view_.get()->is_live(query.replica),
-                                 pass.quiet_for};
+    // Without a broker epoch, only its time shows that a fetch is not a late one from before a
+    // restart, in which the follower may have lost records. The next fetch then passes.
+    const bool is_live = query.replica_epoch.value >= 0 || !guard_on("H17 g")
+                             ? view_.get()->is_live(query.replica)
+                             : view_.get()->is_live_since(query.replica, query.sent_after);
+    read.follower =
+        ReplicaFetch{query.replica, query.replica_epoch, wish.fetch_offset, wish.follower_log_start,
+                     is_live,       pass.quiet_for};
   }
   if (query.knows_diverging_epochs) read.copier = query.replica;
   read.replica = query.replica;
   read.copier_epoch = query.replica_epoch;
+  read.sent_after = query.sent_after;
   read.copier_log_start = wish.follower_log_start;
   Result<Partition::ReadAnswer> snapshot = partition.read(read);
   if (!snapshot) {

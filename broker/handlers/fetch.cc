@@ -232,6 +232,8 @@ FetchQuery FetchCall::query() {
     if (from.idle_wait_ms > from.max_wait_ms) terms.idle_deadline = loop_.now() + Duration::millis(from.idle_wait_ms);
   }
   terms.replica = replica_;
+  const Peer& peer = call_->peer();
+  terms.sent_after = peer.connected_at == MonoTime() ? loop_.now() : peer.previous_request_at;
   terms.knows_diverging_epochs = version_ >= kFirstOfDivergingEpoch;
   if (version_ >= kFirstOfReplicaState) terms.replica_epoch = from.replica_state.replica_epoch;
   terms.leader_only = replica_.value >= 0 || version_ < kFirstOfFollowers;
@@ -239,7 +241,7 @@ FetchQuery FetchCall::query() {
   terms.rack = from.rack_id;
   terms.redirects_to_rack = !terms.leader_only && !from.rack_id.empty() &&
                             config.replica_selector_class == kRackAwareSelector;
-  terms.listener = call_->peer().listener;
+  terms.listener = peer.listener;
   return terms;
 }
 

@@ -96,6 +96,7 @@ void run(const Parts& parts, CallPtr call, const UpdateMetadataRequest& request,
   if (response.error_code == ErrorCode::NONE) {
     const ClusterViewPtr before = parts.view.get();
     ClusterUpdate update = update_of(request, call->version());
+    update.received_at = call->arrived();
     if (request.asks_for_partitions_digest) drop_incomplete_topics(*before, update);
     const std::set<std::string> unlisted = request.has_all_topics ? drop_unlisted_topics(*before, update) : std::set<std::string>();
     const ViewChanges changes = parts.view.apply(update);

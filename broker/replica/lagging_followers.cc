@@ -7,7 +7,13 @@
 namespace quokka {
 
 bool LaggingFollowers::on_fetch(BrokerId follower, Offset log_start, Offset log_end, Purges purges,
-                                MonoTime now) {
+                                MonoTime now, MonoTime sent_after) {
+  // A late copy of the first fetch would claim that the follower's copy began after a purge that it
+  // has missed.
+  const bool is_empty = log_end <= std::max(log_start, Offset(0));
+  MonoTime& newest = newest_fetches_[follower];
+  if (is_empty && sent_after < newest) return true;
+  newest = std::max(newest, sent_after);
   Progress& progress = followers_[follower];
   if (progress.log_end != log_end) progress.moved_at = now;
   progress.log_end = log_end;
@@ -15,7 +21,7 @@ bool LaggingFollowers::on_fetch(BrokerId follower, Offset log_start, Offset log_
     progress.copying_since.reset();
     return true;
   }
-  if (log_end <= std::max(log_start, Offset(0))) progress.copying_since = purges.generation;
+  if (is_empty) progress.copying_since = purges.generation;
   return !guard_on("E5") || progress.copying_since == purges.generation;
 }
 

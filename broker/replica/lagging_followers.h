@@ -28,7 +28,9 @@ class LaggingFollowers {
   };
 
   // The follower's log has the offsets [log_start, log_end). Returns false if it must start again.
-  bool on_fetch(BrokerId follower, Offset log_start, Offset log_end, Purges purges, MonoTime now);
+  // `sent_after` orders the fetches of one follower; see FetchQuery.
+  bool on_fetch(BrokerId follower, Offset log_start, Offset log_end, Purges purges, MonoTime now,
+                MonoTime sent_after = {});
   // The follower has joined the ISR, so it has every record that the cleaner may touch.
   void on_in_sync(BrokerId follower) { followers_.erase(follower); }
   // The offset below which a purge disturbs no follower that is making progress.
@@ -45,6 +47,7 @@ class LaggingFollowers {
   };
 
   std::map<BrokerId, Progress> followers_;
+  std::map<BrokerId, MonoTime> newest_fetches_;  // An entry stays when its follower joins the ISR.
 };
 
 }  // namespace quokka

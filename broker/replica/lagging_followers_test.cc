@@ -24,6 +24,20 @@ TEST(LaggingFollowersTest, E5ACopyBelowThePurgedRecordsMustComeFromOneGeneration
   EXPECT_FALSE(continues_at(90, 2)) << "the follower has lost its tail";
 }
 
+TEST(LaggingFollowersTest, ALateFirstFetchDoesNotHideAMissedPurge) {
+  LaggingFollowers followers;
+  const auto continues_at = [&](int64_t end, uint64_t generation, int64_t sent_after) {
+    return followers.on_fetch(kTwo, Offset(0), Offset(end), {Offset(100), generation}, {},
+                              MonoTime{sent_after});
+  };
+  EXPECT_TRUE(continues_at(0, 1, 2));
+  EXPECT_TRUE(continues_at(50, 1, 3));
+  continues_at(0, 2, 1);
+  EXPECT_FALSE(continues_at(60, 2, 4));
+  EXPECT_TRUE(continues_at(0, 2, 5));
+  EXPECT_TRUE(continues_at(50, 2, 6));
+}
+
 TEST(LaggingFollowersTest, OnlyAFollowerThatMakesProgressHoldsPurgesBack) {
   LaggingFollowers followers;
   const LaggingFollowers::Purges purges{Offset(100), 1};

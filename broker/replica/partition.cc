@@ -496,7 +496,8 @@ void PartitionMonitor::check_purges(const Read& read, ReadAnswer& answer) {
   if ((!log.config()->cleanup_compact && read.offset >= purged.end()) || local_log_start(log) > log.log_start()) return;
   if (!leading()->is_replica(read.copier) || std::ranges::count(leading()->committed().isr, read.copier) > 0) return;
   if (read.offset < purged.end()) answer.purged_end = purged.end();
-  if (!leadership()->lagging.on_fetch(read.copier, read.copier_log_start, read.offset, {purged.end(), purged.generation()}, surroundings_.clock.now())) {
+  if (!leadership()->lagging.on_fetch(read.copier, read.copier_log_start, read.offset, {purged.end(), purged.generation()}, surroundings_.clock.now(),
+                                      read.sent_after)) {
     // Kafka and earlier releases empty their log for this too.
     answer.diverging = EpochEnd{std::max(read.last_fetched_epoch, LeaderEpoch(0)), Offset(0)};
   }

@@ -130,6 +130,7 @@ class Partition {
     // Set for a replica that obeys a diverging epoch. Unlike `follower`, it is also set when a parked fetch reads again.
     BrokerId copier{};
     BrokerEpoch copier_epoch{};
+    MonoTime sent_after{};  // see FetchQuery
     Offset copier_log_start{};
     BrokerId replica{};  // Like `copier`, but for any version of the request.
     bool is_inspection = false;

@@ -32,6 +32,7 @@ struct Peer {
   MonoTime connected_at{};  // when this broker accepted the connection
   // LateRequests keeps the arrival of the last request, and the latest pause between two requests.
   MonoTime last_request_at{}, pause_began{}, pause_ended{};
+  MonoTime previous_request_at{};  // the arrival of the request before the last, or `connected_at`
   MonoTime awaits_close_until{};  // The possibly late requests after that pause share this deadline.
   MonoTime aborted_at{};  // when a KafkaJS producer last got the response to an abort on this connection
   bool sent_api_versions_0 = false;  // aiokafka does so on every connection, and KafkaJS on none.

@@ -45,7 +45,8 @@ Key decoded(Call& call, KeyOf key_of) {
   return request ? key_of(*request) : Key();
 }
 
-// `fetch` has version 15 or later.
+// Reads the session epoch of a Fetch request of version 15 or later. Decoding the request for it
+// would cost every follower's fetch a second pass over its partitions.
 bool is_incremental(Call& fetch) {
   constexpr size_t kSessionEpochAt = 17;
   const Bytes body = fetch.body();
@@ -61,11 +62,13 @@ Key key_of_broker(Call& call) {
     case ApiKey::UPDATE_METADATA:
       return hash_of({"control", client});
     case ApiKey::ALTER_PARTITION:
-      // The body begins with the id and the broker epoch of the leader.
+      // In all versions, the body begins with the id and the broker epoch of the leader. It is not
+      // decoded, because a request for all partitions of a broker can exceed kDecodedBytesMax.
       return hash_of({"isr", text_of(call.body()).substr(0, sizeof(int32_t) + sizeof(int64_t))});
     case ApiKey::FETCH:
-      // The client id has the number of the fetcher. From version 15 on, a late incremental fetch
-      // is recognized by its session or its broker epoch, and so needs no lock here.
+      // Each fetcher has its own client id, such as "broker-2-fetcher-0", and one connection.
+      // Incremental fetches of version 15 and later are exempt, which keeps the lock off their
+      // path: a late one fails for its closed session or its old broker epoch.
       if (!client.starts_with("broker-") || client.find("-fetcher-") == std::string_view::npos ||
           (call.version() >= 15 && is_incremental(call)))
         return {};
@@ -154,6 +157,7 @@ bool LateRequests::may_precede_change(Call& call, MonoTime changed_at) {
   Peer& peer = call.peer();
   const MonoTime now = call.arrived();
   const MonoTime previous = std::max(peer.connected_at, std::exchange(peer.last_request_at, now));
+  peer.previous_request_at = previous;
   if (now - previous > kCopyAgeMin) {
     peer.pause_began = previous;
     peer.pause_ended = now;

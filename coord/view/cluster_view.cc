@@ -195,6 +195,11 @@ void ClusterView::apply_topic(const TopicView& update, ViewChanges& changes) {
   if (old != nullptr || now != nullptr) replace(old, std::move(now));
 }
 
+bool ClusterView::is_live_since(BrokerId id, MonoTime time) const {
+  const BrokerView* found = broker(id);
+  return found != nullptr && (*live_since_)[static_cast<size_t>(found - brokers_->data())] <= time;
+}
+
 ClusterViewPtr ClusterView::after(const ClusterUpdate& update, ViewChanges& changes) const {
   auto next = std::make_shared<ClusterView>(*this);
   ++next->revision_;
@@ -208,8 +213,14 @@ ClusterViewPtr ClusterView::after(const ClusterUpdate& update, ViewChanges& chan
     next->brokers_ = std::move(brokers);
     for (const BrokerView& each : *brokers_)
       if (!next->is_live(each.id)) changes.brokers_gone.push_back(each.id);
-    for (const BrokerView& each : *next->brokers_)
-      if (!is_live(each.id)) changes.brokers_come.push_back(each.id);
+    auto live_since = std::make_shared<std::vector<MonoTime>>();
+    for (const BrokerView& each : *next->brokers_) {
+      const BrokerView* before = broker(each.id);
+      if (before == nullptr) changes.brokers_come.push_back(each.id);
+      const bool stays = before != nullptr && (before->registration == each.registration || before->registration.value < 0 || each.registration.value < 0);
+      live_since->push_back(stays ? (*live_since_)[static_cast<size_t>(before - brokers_->data())] : update.received_at);
+    }
+    next->live_since_ = std::move(live_since);
   }
 
   for (const TopicView& each : update.topics) next->apply_topic(each, changes);

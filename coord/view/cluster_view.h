@@ -16,6 +16,7 @@
 #include "protocol/base/ids.h"
 #include "protocol/base/shared_vector.h"
 #include "protocol/base/space_level.h"
+#include "protocol/base/time.h"
 #include "protocol/base/uuid.h"
 
 namespace quokka {
@@ -91,6 +92,7 @@ struct ClusterUpdate {
   // topic id under a known name is another topic: the partitions of the old one go.
   std::vector<TopicView> topics;
   bool keeps_brokers = false;  // the live brokers have not changed, and `brokers` is ignored
+  MonoTime received_at{};
 };
 
 // What an update did, for those who keep something per partition (coordinators drop offsets of deleted partitions, waiters look again).
@@ -120,6 +122,8 @@ class ClusterView {
   int64_t brokers_digest() const { return brokers_digest_; }
   const BrokerView* broker(BrokerId id) const;
   bool is_live(BrokerId id) const { return broker(id) != nullptr; }
+  // True if the broker has been live in every view since `time`, with the same registration as far as the controller reports it.
+  bool is_live_since(BrokerId id, MonoTime time) const;
   // nullptr when the broker is not live or has no such listener.
   const Endpoint* endpoint(BrokerId id, std::string_view listener) const;
 
@@ -164,6 +168,7 @@ class ClusterView {
   BrokerId controller_;
   ControllerEpoch controller_epoch_;
   std::shared_ptr<const BrokerViews> brokers_;
+  std::shared_ptr<const std::vector<MonoTime>> live_since_;  // by the index in `brokers_`
   int64_t brokers_digest_ = 0;
   std::array<std::shared_ptr<const Shard>, kShards> by_name_;  // null: empty
   std::array<std::shared_ptr<const Shard>, kShards> by_id_;    // only topics with an id
