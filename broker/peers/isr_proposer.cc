@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/peers/state_rewrite.h"
 #include "broker/replica/replica_control.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
@@ -33,10 +34,10 @@ ProposalOutcome outcome_of(ErrorCode error) {
 }
 
 // Returns the ISR without the replica that was to join. A foreign controller ignores the tag of a withdrawal, but it compares ISRs as
-// lists, so it increments the partition epoch for another order of the members. Nothing makes it rewrite an ISR of one member.
+// lists, so it increments the partition epoch for another order of the members. An ISR of one member has no other order; see rewrite_state().
 std::vector<BrokerId> isr_of_withdrawal(const IsrProposal& proposal) {
   std::vector<BrokerId> isr = proposal.isr;
-  std::erase(isr, proposal.isr[*proposal.joining]);
+  if (proposal.joining) std::erase(isr, proposal.isr[*proposal.joining]);
   std::ranges::reverse(isr);
   return isr;
 }
@@ -60,18 +61,19 @@ void IsrProposer::add(Item item) {
   if (!added && (!guard_on("H14 d") || epochs(item.proposal) >= epochs(at->second.proposal))) at->second = std::move(item);
 }
 
-// Those that are as they were wait for the next request; the others are withdrawn.
+// Those that are as they were wait for the next request; the others are rejected.
 void IsrProposer::verify(BrokerId joining, Items items) {
   session_.exists(znodes::broker_path(joining), Watch::no, [this, joining, items = std::move(items)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
     for (auto& [name, item] : items) {
       const BrokerEpoch fetched_as = item.proposal.broker_epochs[*item.proposal.joining];
-      if (outcome == ZkOutcome::ok && (!guard_on("H17 c") || stat.czxid == fetched_as.value)) {
+      // A fetch before version 15 has no epoch. The broker must still be registered, which a controller of Kafka 2.8 does not check.
+      if (outcome == ZkOutcome::ok && (!guard_on("H17 c") || fetched_as.value < 0 || stat.czxid == fetched_as.value)) {
         item.verified = true;
         add(std::move(item));
       } else if ((outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) && item.proposal.may_be_written) {
         look_whether_written(std::move(item));
       } else if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) {
-        withdraw(item);
+        reject_restarted(item);
       } else {
         flush_later();
         item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_sent, std::nullopt);
@@ -81,10 +83,11 @@ void IsrProposer::verify(BrokerId joining, Items items) {
   });
 }
 
-void IsrProposer::withdraw(const Item& item) {
+void IsrProposer::reject_restarted(const Item& item) {
   const size_t joining = *item.proposal.joining;
-  log_info("Not adding broker {} to the ISR of {}: its broker epoch is no longer {}", item.proposal.isr[joining], item.partition->name(),
-           item.proposal.broker_epochs[joining]);
+  const BrokerEpoch epoch = item.proposal.broker_epochs[joining];
+  log_info("Not adding broker {} to the ISR of {}: {}", item.proposal.isr[joining], item.partition->name(),
+           epoch.value < 0 ? "it is not registered" : "its broker epoch is no longer " + std::to_string(epoch.value));
   item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_applied, std::nullopt);
 }
 
@@ -93,7 +96,7 @@ void IsrProposer::look_whether_written(Item item) {
   const TopicPartition& name = item.partition->name();
   session_.get(znodes::partition_state_path(name.topic, name.partition), Watch::no, [this, item = std::move(item)](ZkOutcome outcome, ZnodeData, const ZnodeStat& stat) mutable {
     if (outcome == ZkOutcome::ok && stat.version == item.proposal.partition_epoch.value) {
-      withdraw(item);  // The leader then has the controller invalidate the earlier copy.
+      reject_restarted(item);  // The leader then withdraws the earlier copy.
     } else if (outcome == ZkOutcome::ok) {
       item.verified = true;  // asked again, it is refused for its version, or found to be there
       add(std::move(item));
@@ -102,6 +105,21 @@ void IsrProposer::look_whether_written(Item item) {
       flush_later();
       item.partition->control().on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
     }
+  });
+}
+
+// The controller has accepted a withdrawal without a new partition epoch, so a late copy of the proposal would still succeed.
+void IsrProposer::rewrite_state(Item item, CommittedPartitionState state) {
+  state.is_rewritten = true;
+  const TopicPartition name = item.partition->name();
+  rewrite_partition_state(session_, name, self_, state, [this, item = std::move(item), state](const Status& status) {
+    if (status.ok()) {
+      log_info("Withdrew an ISR expansion of {}: the leader has invalidated partition epoch {} in ZooKeeper", item.partition->name(), state.partition_epoch);
+      return item.partition->control().on_isr_written(item.proposal, ProposalOutcome::done, state);
+    }
+    log_warn_every(Duration::seconds(10), "Failed to withdraw an ISR expansion of {}: {}. Retrying", item.partition->name(), status.error().message);
+    flush_later();
+    item.partition->control().on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
   });
 }
 
@@ -115,7 +133,7 @@ void IsrProposer::flush() {
   std::map<BrokerId, Items> unverified;
   for (auto at = waiting_.begin(); at != waiting_.end();) {
     const IsrProposal& proposal = at->second.proposal;
-    const bool known = at->second.verified || proposal.is_withdrawn || !proposal.joining || proposal.broker_epochs[*proposal.joining].value < 0;
+    const bool known = at->second.verified || proposal.is_withdrawn || !proposal.joining;
     const auto next = std::next(at);
     if (!known) unverified[proposal.isr[*proposal.joining]].insert(waiting_.extract(at));
     at = next;
@@ -193,7 +211,7 @@ void IsrProposer::send(Items items) {
 // The proposals stay pending meanwhile, so their partitions commit nothing with the new ISR.
 void IsrProposer::store_stamp(Items items, Result<Answer<AlterPartitionResponse>> answer) {
   if (!answer && answer.code() == ErrorCode::NOT_CONTROLLER) {
-    // A request fails with this code only if it has no recipient.
+    // The channel itself returns NOT_CONTROLLER only if it knows no controller, so the request has not left this broker.
     flush_later();
     for (auto& [name, item] : items) item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_sent, std::nullopt);
     return;
@@ -233,7 +251,10 @@ void IsrProposer::on_answer(Items items, ErrorCode error, const AlterPartitionRe
         log_warn_every(Duration::seconds(10), "Failed to withdraw an ISR expansion of {}: the controller rejected the request with {}", at->first, name(data.error_code));
       else if (outcome != ProposalOutcome::done)
         log_info("Failed to update the ISR of {}: the controller rejected the request with {}", at->first, name(data.error_code));
-      at->second.partition->control().on_isr_written(at->second.proposal, outcome, std::move(state));
+      if (state && at->second.proposal.is_withdrawn && state->partition_epoch == at->second.proposal.partition_epoch && guard_on("H11 e"))
+        rewrite_state(std::move(at->second), *std::move(state));
+      else
+        at->second.partition->control().on_isr_written(at->second.proposal, outcome, std::move(state));
       items.erase(at);
     }
   }

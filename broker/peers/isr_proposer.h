@@ -39,7 +39,8 @@ class IsrProposer final : public IsrProposals {
   void add(Item item);
   void verify(BrokerId joining, Items items);
   void look_whether_written(Item item);
-  static void withdraw(const Item& item);  // that its replica joins
+  static void reject_restarted(const Item& item);
+  void rewrite_state(Item item, CommittedPartitionState state);
   void flush();
   void flush_later();
   void send(Items items);

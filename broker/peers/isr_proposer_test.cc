@@ -6,7 +6,9 @@
 #include "broker/replica/testing/fake_restore_guard.h"
 #include "broker/replica/testing/partition_for_test.h"
 #include "coord/session/testing/fake_zookeeper.h"
+#include "coord/znodes/admin.h"
 #include "coord/znodes/paths.h"
+#include "coord/znodes/topic.h"
 #include "protocol/messages/alter_partition.h"
 
 namespace quokka {
@@ -74,6 +76,17 @@ class IsrProposerTest : public ::testing::Test {
     answer(ErrorCode::INELIGIBLE_REPLICA);
     broker_.loop.advance(Duration::millis(100));
   }
+  // The state znode gets this ISR at version 5, which is the partition epoch of let_two_join().
+  void store_state(const std::vector<BrokerId>& isr) {
+    zookeeper_.put(std::string(znodes::kIsrChangeNotification), {});
+    for (int version = 0; version <= 5; ++version) zookeeper_.put(state_path_, znodes::encode(znodes::PartitionState{kOne, LeaderEpoch(5), ControllerEpoch(1), isr}));
+  }
+  // A foreign controller responds in this way to a withdrawal whose ISR has one member.
+  void accept_withdrawal_without_write() {
+    ASSERT_TRUE(is_withdrawal());
+    answer(ErrorCode::NONE, 5, 5, {}, {kOne});
+    broker_.loop.advance(Duration::millis(100));
+  }
   bool is_withdrawal() { return controller_.expect<AlterPartitionRequest>().topics[0].partitions[0].is_withdrawal; }
   bool waits_for_two() {
     const PartitionPtr partition = table_->find(kPartition.topic, kPartition.partition);
@@ -104,6 +117,7 @@ class IsrProposerTest : public ::testing::Test {
     controller_.answer(response);
   }
 
+  const std::string state_path_ = znodes::partition_state_path(kPartition.topic, kPartition.partition);
   testing::ReplicasOnMemory broker_;
   testing::ScriptedLeader controller_{broker_.loop};
   FakeZookeeper zookeeper_{broker_.loop};
@@ -204,6 +218,16 @@ TEST_F(IsrProposerTest, H17AReplicaWhoseBrokerBeganAnotherLifeIsNotProposed) {
   EXPECT_EQ(controller_.unanswered(), 1u);
 }
 
+TEST_F(IsrProposerTest, AReplicaThatSendsNoBrokerEpochMustBeRegistered) {
+  let_two_join(5, false, BrokerEpoch());
+  controller_.expect<AlterPartitionRequest>();
+  store_state({kOne});
+  zookeeper_.erase(znodes::broker_path(kTwo));
+  controller_.hang_up();
+  broker_.loop.advance(Duration::seconds(2));
+  EXPECT_TRUE(is_withdrawal());
+}
+
 TEST_F(IsrProposerTest, H11WhatMayBeWrittenIsNotTakenBack) {
   lose_answer_and_joiner(6);
   EXPECT_EQ(controller_.unanswered(), 1u) << "whoever is the controller is asked what became of it";
@@ -235,7 +259,7 @@ TEST_F(IsrProposerTest, H11ARejectedReplicaCountsUntilALateCopyCannotAddIt) {
 
 TEST_F(IsrProposerTest, AProposalThatWasNeverSentNeedsNoControllerToBeWithdrawn) {
   ClusterUpdate update;
-  update.controller = kTwo;  // which has no endpoint
+  update.controller = kTwo;  // It has no endpoint, so nothing can be sent to it.
   update.brokers = {{kOne, {}, {}}};
   view_.apply(update);
   let_two_join(5);
@@ -255,12 +279,73 @@ TEST_F(IsrProposerTest, H11AWithdrawalWorksWithAControllerThatIgnoresItsTag) {
   ASSERT_EQ(members.size(), 2u);
   EXPECT_EQ(members[0].broker_id, kThree);
   EXPECT_EQ(members[1].broker_id, kOne);
-  // The late copy has come first.
+  // The late copy has overtaken the withdrawal, so the controller's ISR already has replica 2.
   answer(ErrorCode::INVALID_UPDATE_VERSION);
   broker_.loop.advance(Duration::millis(100));
   EXPECT_FALSE(is_withdrawal());
   answer(ErrorCode::NONE, 5, 6, {}, {kOne, kThree, kTwo});
   EXPECT_EQ(table_->find(kPartition.topic, kPartition.partition)->state().in_sync, 3u);
+}
+
+TEST_F(IsrProposerTest, H11ASoleLeaderRewritesTheStateIfTheControllerDoesNot) {
+  store_state({kOne});
+  const ZnodeData before = zookeeper_.data(state_path_);
+  let_two_join(5);
+  reject_retry();
+  session_.hold();
+  accept_withdrawal_without_write();
+  EXPECT_TRUE(waits_for_two());
+  session_.release();
+  broker_.loop.run_ready();
+  EXPECT_FALSE(waits_for_two());
+  EXPECT_EQ(zookeeper_.stat(state_path_).version, 6);
+  EXPECT_EQ(zookeeper_.data(state_path_), before);
+  EXPECT_EQ(zookeeper_.data(znodes::isr_change_prefix() + "0000000000"), znodes::encode_partitions({kPartition}));
+}
+
+TEST_F(IsrProposerTest, H11ALeaderLearnsTheEpochOfItsRewriteBeforeTheNextReplicaJoins) {
+  store_state({kOne});
+  let_two_join(5);
+  reject_retry();
+  accept_withdrawal_without_write();
+  const auto proposed_epoch = [&] {
+    broker_.loop.advance(Duration::seconds(2));
+    fetch(registered());
+    return controller_.expect<AlterPartitionRequest>().topics[0].partitions[0].partition_epoch;
+  };
+  EXPECT_EQ(proposed_epoch(), PartitionEpoch(5)) << "a controller that ignores the notification rejects a later epoch forever";
+  answer(ErrorCode::INVALID_UPDATE_VERSION);
+  ASSERT_TRUE(is_withdrawal());
+  answer(ErrorCode::NONE, 5, 6, {}, {kOne});
+  EXPECT_EQ(proposed_epoch(), PartitionEpoch(6));
+  answer(ErrorCode::NONE, 5, 7);
+  EXPECT_EQ(table_->find(kPartition.topic, kPartition.partition)->state().in_sync, 2u);
+}
+
+TEST_F(IsrProposerTest, H11ARewriteIsRepeatedUntilItsResultIsKnown) {
+  store_state({kOne});
+  let_two_join(5);
+  reject_retry();
+  for (const bool is_performed : {false, true}) {
+    session_.lose_writes(1, is_performed);
+    accept_withdrawal_without_write();
+    EXPECT_TRUE(waits_for_two());
+  }
+  accept_withdrawal_without_write();
+  EXPECT_FALSE(waits_for_two());
+  EXPECT_EQ(zookeeper_.stat(state_path_).version, 6);
+}
+
+TEST_F(IsrProposerTest, H11ALateCopyThatOvertakesTheRewriteStaysInTheIsr) {
+  store_state({kOne});
+  let_two_join(5);
+  reject_retry();
+  const std::string joined = znodes::encode(znodes::PartitionState{kOne, LeaderEpoch(5), ControllerEpoch(1), {kOne, kTwo}});
+  zookeeper_.put(state_path_, joined);
+  accept_withdrawal_without_write();
+  EXPECT_TRUE(waits_for_two());
+  EXPECT_EQ(zookeeper_.data(state_path_), joined);
+  EXPECT_EQ(zookeeper_.stat(state_path_).version, 6);
 }
 
 TEST_F(IsrProposerTest, AProposalThatComesLateDoesNotTakeThePlaceOfANewerOne) {

@@ -259,8 +259,12 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       effects.high_watermark = advance_high_watermark(now);
       break;
     case ProposalOutcome::superseded:
-      // The late copy may have come first. A foreign controller reveals that only to a repetition of the addition.
-      if (std::exchange(pending_->is_withdrawn, false)) effects.propose = pending_;
+      // A foreign controller reports a later partition epoch only if the request has its current ISR. That ISR has the joining replica if
+      // a late copy has overtaken the withdrawal, and lacks it after the leader's own rewrite, so the leader tries both in turn.
+      if (pending_->is_withdrawn || committed_.is_rewritten) {
+        pending_->is_withdrawn = !pending_->is_withdrawn;
+        effects.propose = pending_;
+      }
       if (!guard_on("H14 c")) pending_.reset();
       break;
     case ProposalOutcome::not_sent: return {pending_, std::nullopt};

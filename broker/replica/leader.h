@@ -25,6 +25,9 @@ struct CommittedPartitionState {
   // The controller may elect replicas outside the ISR (KIP-966), so nothing is committed until it has ended their eligibility.
   bool has_eligible = false;
   Offset shared_end{};  // see Eligibility
+  // The leader has rewritten the state znode, so the next proposal under `partition_epoch` fails. Only then does a foreign controller
+  // report the new epoch, and it does so only in response to a withdrawal.
+  bool is_rewritten = false;
 };
 
 // A change of the in-sync set for the controller (AlterPartition), tagged with the epochs it was proposed under.
@@ -39,8 +42,8 @@ struct IsrProposal {
   Offset shared_end{};                   // the log end offset, or -1 if `receivers` is not reported
   std::vector<BrokerId> receivers{};     // see Eligibility
   bool is_for_cut = false;               // It removes followers because of the `cut_lag_max` of Leader::on_tick().
-  // The addition was rejected, but an earlier copy may still reach the controller. The leader now asks only for a new partition epoch,
-  // which invalidates that copy.
+  // The controller has rejected the proposal, but an earlier copy of it may still arrive there. The leader now asks only for a later
+  // partition epoch, which invalidates that copy.
   bool is_withdrawn = false;
 
   // Sent again it is the same.
@@ -145,7 +148,7 @@ class Leader {
   int32_t effective_min_isr() const;
   // True if the replica is in the ISR, or if its addition is in flight.
   bool in_maximal_isr(BrokerId id) const;
-  // True if the follower has since fetched with a later broker epoch.
+  // True if the follower has already fetched with a later broker epoch than `epoch`. A fetch with `epoch` was then sent before a restart.
   bool is_outdated(BrokerId follower, BrokerEpoch epoch) const;
   bool has_proposal_in_flight() const { return pending_.has_value(); }
 
