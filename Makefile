@@ -446,6 +446,7 @@ mixed-test: mixed-program shipped
 	else echo "mixed-test skipped: $$why"; printf 'skipped\t0\tmixed-test\n' >> "$${QUOKKA_TEST_RESULTS:-/dev/null}"; fi
 # The form that CI runs. It fails if Kafka's jars cannot be fetched.
 SHORT_MIXED_TESTS := TakeOverTest. MigrationGuideTest. MixedOutageTest. MixedRestoreTest. \
+  MixedLateProposalTest. \
   $(addprefix TwoQuokkaOneKafka/,MixedTest.WhoeverIsController CoordinatorsTest.AnOpenTransaction)
 short-mixed-test: mixed-program
 	@$(LAY_OUT_KAFKA)
