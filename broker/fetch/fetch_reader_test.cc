@@ -127,7 +127,8 @@ class FetchReaderTest : public ::testing::Test {
 
 TEST_F(FetchReaderTest, H17AFetchWithoutABrokerEpochMustBeNewerThanTheFollowersReturn) {
   ClusterUpdate update;
-  update.brokers = {BrokerView{kOne, {}, std::nullopt}, BrokerView{kTwo, {}, std::nullopt}};
+  update.brokers = {BrokerView{kOne, {}, std::nullopt},
+                    BrokerView{kTwo, {}, std::nullopt, BrokerEpoch(7)}};
   update.received_at = on_.loop.now() + Duration::seconds(1);
   view_.apply(update);
   query_.replica = kTwo;
@@ -136,7 +137,8 @@ TEST_F(FetchReaderTest, H17AFetchWithoutABrokerEpochMustBeNewerThanTheFollowersR
   EXPECT_TRUE(on_.proposals.all.empty());
   query_.sent_after = update.received_at;
   fetch(3);
-  EXPECT_EQ(on_.proposals.all.size(), 2U);
+  ASSERT_EQ(on_.proposals.all.size(), 2U);
+  EXPECT_EQ(on_.proposals.all[0].registration, BrokerEpoch(7));
 }
 
 TEST_F(FetchReaderTest, AnUnknownPartitionEndsOnlyTheWaitOfAFollower) {

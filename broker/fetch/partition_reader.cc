@@ -13,6 +13,24 @@
 #include "protocol/base/topic_name.h"
 
 namespace quokka {
+namespace partition_reader {
+namespace {
+
+// A fetch without a broker epoch may be a late one from before a restart, in which the follower has
+// lost records. The follower counts as live only once its fetches are known to be newer, and they
+// then belong to the registration that the controller has reported, if any.
+ReplicaFetch replica_fetch(const FetchQuery& query, const FetchWish& wish,
+                           const ClusterView& view) {
+  ReplicaFetch fetch{query.replica, query.replica_epoch, wish.fetch_offset, wish.follower_log_start,
+                     view.is_live(query.replica)};
+  if (query.replica_epoch.value >= 0 || !guard_on("H17 g")) return fetch;
+  fetch.live = view.is_live_since(query.replica, query.sent_after);
+  if (fetch.live) fetch.registration = view.broker(query.replica)->registration;
+  return fetch;
+}
+
+}  // namespace
+}  // namespace partition_reader
 
 void PartitionReader::look_up(const FetchQuery& query, const FetchRequester& requester,
                               std::span<FetchWish> wishes,
@@ -69,14 +87,8 @@ std::optional<SourceRead> PartitionReader::plan(const FetchQuery& query, const F
   read.leader_only = query.leader_only;
   read.is_inspection = query.is_inspection;
   if (query.is_from_replica() && pass.is_first) {
-    // Without a broker epoch, only its time shows that a fetch is not a late one from before a
-    // restart, in which the follower may have lost records. The next fetch then passes.
-    const bool is_live = query.replica_epoch.value >= 0 || !guard_on("H17 g")
-                             ? view_.get()->is_live(query.replica)
-                             : view_.get()->is_live_since(query.replica, query.sent_after);
-    read.follower =
-        ReplicaFetch{query.replica, query.replica_epoch, wish.fetch_offset, wish.follower_log_start,
-                     is_live,       pass.quiet_for};
+    read.follower = partition_reader::replica_fetch(query, wish, *view_.get());
+    read.follower->quiet_for = pass.quiet_for;
   }
   if (query.knows_diverging_epochs) read.copier = query.replica;
   read.replica = query.replica;

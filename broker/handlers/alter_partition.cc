@@ -1,4 +1,4 @@
-// AlterPartition (key 56), versions 0-3: leaders propose in-sync sets to the controller (KIP-497), which alone writes them.
+// AlterPartition (key 56), versions 0-3: leaders propose in-sync sets to the controller (KIP-497), which writes them.
 //
 // Refused as a whole: NOT_CONTROLLER, STALE_BROKER_EPOCH. Version 1 brought the recovery state, version 2 topic ids instead of names (UNKNOWN_TOPIC_ID)
 // and INELIGIBLE_REPLICA where OPERATION_NOT_ATTEMPTED was, version 3 the epoch of each member (KIP-903).
@@ -35,6 +35,7 @@ AlterIsr proposal_of(const AlterPartitionRequest::TopicData& topic, const AlterP
   proposal.is_withdrawal = partition.is_withdrawal;
   proposal.receivers.assign(partition.receivers.begin(), partition.receivers.end());
   proposal.isr.assign(partition.new_isr.begin(), partition.new_isr.end());
+  proposal.isr_epochs.assign(partition.isr_epochs.begin(), partition.isr_epochs.end());
   if (version >= 3) {
     for (const auto& member : partition.new_isr_with_epochs) {
       proposal.isr.push_back(member.broker_id);

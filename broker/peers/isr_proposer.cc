@@ -42,6 +42,12 @@ std::vector<BrokerId> isr_of_withdrawal(const IsrProposal& proposal) {
   return isr;
 }
 
+// Returns -1 if the broker's fetches had no epoch, and its registration has not been read yet.
+BrokerEpoch epoch_of_joining(const IsrProposal& proposal) {
+  const BrokerEpoch fetched_as = proposal.broker_epochs[*proposal.joining];
+  return fetched_as.value >= 0 ? fetched_as : proposal.registration;
+}
+
 }  // namespace
 
 IsrProposer::IsrProposer(BrokerId self, std::atomic<int64_t>& broker_epoch, Loop& loop, ControllerChannel& channel, ZookeeperSession& session,
@@ -65,10 +71,11 @@ void IsrProposer::add(Item item) {
 void IsrProposer::verify(BrokerId joining, Items items) {
   session_.exists(znodes::broker_path(joining), Watch::no, [this, joining, items = std::move(items)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
     for (auto& [name, item] : items) {
-      const BrokerEpoch fetched_as = item.proposal.broker_epochs[*item.proposal.joining];
+      const BrokerEpoch fetched_as = epoch_of_joining(item.proposal);
       // A fetch before version 15 has no epoch. The broker must still be registered, which a controller of Kafka 2.8 does not check.
       if (outcome == ZkOutcome::ok && (!guard_on("H17 c") || fetched_as.value < 0 || stat.czxid == fetched_as.value)) {
         item.verified = true;
+        item.proposal.registration = BrokerEpoch(stat.czxid);
         add(std::move(item));
       } else if ((outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) && item.proposal.may_be_written) {
         look_whether_written(std::move(item));
@@ -85,7 +92,7 @@ void IsrProposer::verify(BrokerId joining, Items items) {
 
 void IsrProposer::reject_restarted(const Item& item) {
   const size_t joining = *item.proposal.joining;
-  const BrokerEpoch epoch = item.proposal.broker_epochs[joining];
+  const BrokerEpoch epoch = epoch_of_joining(item.proposal);
   log_info("Not adding broker {} to the ISR of {}: {}", item.proposal.isr[joining], item.partition->name(),
            epoch.value < 0 ? "it is not registered" : "its broker epoch is no longer " + std::to_string(epoch.value));
   item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_applied, std::nullopt);
@@ -113,10 +120,7 @@ void IsrProposer::rewrite_state(Item item, CommittedPartitionState state) {
   state.is_rewritten = true;
   const TopicPartition name = item.partition->name();
   rewrite_partition_state(session_, name, self_, state, [this, item = std::move(item), state](const Status& status) {
-    if (status.ok()) {
-      log_info("Withdrew an ISR expansion of {}: the leader has invalidated partition epoch {} in ZooKeeper", item.partition->name(), state.partition_epoch);
-      return item.partition->control().on_isr_written(item.proposal, ProposalOutcome::done, state);
-    }
+    if (status.ok()) return item.partition->control().on_isr_written(item.proposal, ProposalOutcome::done, state);
     log_warn_every(Duration::seconds(10), "Failed to withdraw an ISR expansion of {}: {}. Retrying", item.partition->name(), status.error().message);
     flush_later();
     item.partition->control().on_isr_written(item.proposal, ProposalOutcome::unknown, std::nullopt);
@@ -163,6 +167,8 @@ void IsrProposer::send(Items items) {
   members.reserve(items.size());
   std::vector<std::vector<BrokerId>> isrs;
   isrs.reserve(items.size());
+  std::vector<std::vector<BrokerEpoch>> isr_epochs;
+  isr_epochs.reserve(items.size());
   for (auto& [name, item] : items) {
     Topic::PartitionData data;
     data.partition_index = name.partition;
@@ -173,15 +179,18 @@ void IsrProposer::send(Items items) {
     data.receivers = item.proposal.receivers;
     data.is_withdrawal = item.proposal.is_withdrawn;
     const std::vector<BrokerId>& isr = isrs.emplace_back(data.is_withdrawal ? isr_of_withdrawal(item.proposal) : item.proposal.isr);
+    // Version 3 has the epochs of all members. Earlier versions have only that of the joining broker, in a tag.
+    std::vector<BrokerEpoch>& epochs = isr_epochs.emplace_back(isr.size());
+    if (!data.is_withdrawal && version >= kFirstOfEpochs) epochs = item.proposal.broker_epochs;
+    const bool adds = !data.is_withdrawal && item.proposal.joining;
+    if (adds) epochs[*item.proposal.joining] = epoch_of_joining(item.proposal);
     if (version >= kFirstOfEpochs) {
       auto& states = members.emplace_back();
-      for (size_t i = 0; i < isr.size(); ++i) {
-        const BrokerEpoch epoch = data.is_withdrawal ? BrokerEpoch() : item.proposal.broker_epochs[i];
-        states.push_back({isr[i], isr[i] == self_ ? BrokerEpoch(broker_epoch_.load()) : epoch});
-      }
+      for (size_t i = 0; i < isr.size(); ++i) states.push_back({isr[i], isr[i] == self_ ? BrokerEpoch(broker_epoch_.load()) : epochs[i]});
       data.new_isr_with_epochs = states;
     } else {
       data.new_isr = isr;
+      if (adds) data.isr_epochs = epochs;
     }
     by_topic[name.topic].push_back(data);
   }

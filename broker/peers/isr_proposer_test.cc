@@ -218,14 +218,25 @@ TEST_F(IsrProposerTest, H17AReplicaWhoseBrokerBeganAnotherLifeIsNotProposed) {
   EXPECT_EQ(controller_.unanswered(), 1u);
 }
 
-TEST_F(IsrProposerTest, AReplicaThatSendsNoBrokerEpochMustBeRegistered) {
+TEST_F(IsrProposerTest, H17ARetryDoesNotAddARestartedReplicaThatSendsNoBrokerEpoch) {
+  const BrokerEpoch before = registered();
   let_two_join(5, false, BrokerEpoch());
-  controller_.expect<AlterPartitionRequest>();
+  EXPECT_EQ(controller_.expect<AlterPartitionRequest>().topics[0].partitions[0].new_isr_with_epochs[1].broker_epoch, before);
   store_state({kOne});
   zookeeper_.erase(znodes::broker_path(kTwo));
+  ASSERT_NE(registered(), before);
   controller_.hang_up();
   broker_.loop.advance(Duration::seconds(2));
   EXPECT_TRUE(is_withdrawal());
+}
+
+TEST_F(IsrProposerTest, H17AnOldVersionHasTheEpochOfTheJoiningBrokerInATag) {
+  IsrProposer proposer(kOne, broker_epoch_, broker_.loop, channel_, session_, guard_, 0);
+  forwarded_.to = &proposer;
+  let_two_join(5);
+  const auto epochs = controller_.expect<AlterPartitionRequest>().topics[0].partitions[0].isr_epochs;
+  EXPECT_EQ(std::vector(epochs.begin(), epochs.end()), (std::vector{BrokerEpoch(), registered()}));
+  answer(ErrorCode::NONE);
 }
 
 TEST_F(IsrProposerTest, H11WhatMayBeWrittenIsNotTakenBack) {
@@ -320,6 +331,16 @@ TEST_F(IsrProposerTest, H11ALeaderLearnsTheEpochOfItsRewriteBeforeTheNextReplica
   EXPECT_EQ(proposed_epoch(), PartitionEpoch(6));
   answer(ErrorCode::NONE, 5, 7);
   EXPECT_EQ(table_->find(kPartition.topic, kPartition.partition)->state().in_sync, 2u);
+}
+
+TEST_F(IsrProposerTest, H11ARewriteDoesNotDependOnItsNotification) {
+  store_state({kOne});
+  zookeeper_.erase(std::string(znodes::kIsrChangeNotification));
+  let_two_join(5);
+  reject_retry();
+  accept_withdrawal_without_write();
+  EXPECT_FALSE(waits_for_two());
+  EXPECT_EQ(zookeeper_.stat(state_path_).version, 6);
 }
 
 TEST_F(IsrProposerTest, H11ARewriteIsRepeatedUntilItsResultIsKnown) {

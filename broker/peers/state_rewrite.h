@@ -1,4 +1,4 @@
-// Lets a leader invalidate a partition epoch that its controller refuses to increment.
+// Lets a leader invalidate a partition epoch that its controller does not increment.
 #pragma once
 
 #include "broker/replica/leader.h"

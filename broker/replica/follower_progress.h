@@ -16,6 +16,8 @@ struct ReplicaFetch {
   bool live = true;  // The follower is registered, according to this broker's metadata.
   // For this long, the follower's further fetches are not reported unless the log grows.
   Duration quiet_for{};
+  // For a fetch without `broker_epoch`: the follower's epoch in this broker's metadata, or -1.
+  BrokerEpoch registration{};
 };
 
 struct InSyncFollower {

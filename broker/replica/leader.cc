@@ -218,6 +218,7 @@ Leader::Effects Leader::on_follower_fetch(const ReplicaFetch& fetch, MonoTime no
     isr.push_back(fetch.follower);
     const size_t joining = isr.size() - 1;
     effects.propose = propose(std::move(isr), joining);
+    effects.propose->registration = pending_->registration = fetch.registration;
   } else if (committed_.shared_end.value >= 0) {
     effects.propose = update_eligibility(now);
   }
@@ -228,6 +229,7 @@ Leader::Effects Leader::on_follower_fetch(const ReplicaFetch& fetch, MonoTime no
 Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutcome outcome,
                                        const std::optional<CommittedPartitionState>& answer, MonoTime now) {
   if (!pending_ || (guard_on("H14 a") && !(*pending_ == proposal))) return {};  // LeaderAndIsr was faster
+  pending_->registration = proposal.registration;
   Effects effects;
   effects.isr_update = IsrUpdate::failed;
   switch (outcome) {
@@ -260,8 +262,8 @@ Leader::Effects Leader::on_isr_written(const IsrProposal& proposal, ProposalOutc
       break;
     case ProposalOutcome::superseded:
       // A foreign controller reports a later partition epoch only if the request has its current ISR. That ISR has the joining replica if
-      // a late copy has overtaken the withdrawal, and lacks it after the leader's own rewrite, so the leader tries both in turn.
-      if (pending_->is_withdrawn || committed_.is_rewritten) {
+      // a late copy has overtaken the withdrawal, and lacks it after the leader's own rewrite.
+      if (pending_->is_withdrawn || std::exchange(committed_.is_rewritten, false)) {
         pending_->is_withdrawn = !pending_->is_withdrawn;
         effects.propose = pending_;
       }

@@ -25,8 +25,8 @@ struct CommittedPartitionState {
   // The controller may elect replicas outside the ISR (KIP-966), so nothing is committed until it has ended their eligibility.
   bool has_eligible = false;
   Offset shared_end{};  // see Eligibility
-  // The leader has rewritten the state znode, so the next proposal under `partition_epoch` fails. Only then does a foreign controller
-  // report the new epoch, and it does so only in response to a withdrawal.
+  // The leader has rewritten the state znode, so ZooKeeper has a later epoch than `partition_epoch`. The next proposal fails, and the
+  // leader then asks the controller for that epoch with a withdrawal.
   bool is_rewritten = false;
 };
 
@@ -45,6 +45,8 @@ struct IsrProposal {
   // The controller has rejected the proposal, but an earlier copy of it may still arrive there. The leader now asks only for a later
   // partition epoch, which invalidates that copy.
   bool is_withdrawn = false;
+  // The joining broker's epoch if `broker_epochs` lacks it. It comes from the metadata, or else from ZooKeeper before the first attempt.
+  BrokerEpoch registration{};
 
   // Sent again it is the same.
   bool operator==(const IsrProposal& other) const {
@@ -58,7 +60,7 @@ enum class ProposalOutcome {
   done,         // the answer carries the new state
   not_applied,  // INELIGIBLE_REPLICA, OPERATION_NOT_ATTEMPTED: this copy changed nothing
   superseded,   // FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION and their like: newer truth is on its way by LeaderAndIsr; keep what is pending,
-                // but repeat the addition after a withdrawal
+                // and try its other form first if it is withdrawn or follows a rewrite
   failed,       // any other error of the partition: sent again as what is unknown
   unknown,      // lost answer, NOT_CONTROLLER in a response: the same proposal is to be sent again
   not_sent,     // This attempt did not leave the broker. The proposal is sent again.

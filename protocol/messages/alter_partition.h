@@ -7,6 +7,7 @@
 // ordinary field has -1, so that a controller that does not know the tags changes nothing and responds with FENCED_LEADER_EPOCH.
 // Tags 28 and 29 are the log end offset and Eligibility::receivers. In the response, tag 28 is Eligibility::shared_end.
 // With tag 30, the leader proposes no ISR, but asks for a partition epoch above the one that it names.
+// Tag 31 has the broker epochs of the proposed ISR in versions 0 to 2, with -1 for those that the controller need not check.
 #pragma once
 
 #include "protocol/messages/api_table.h"
@@ -36,6 +37,7 @@ struct AlterPartitionRequest {
       Offset shared_end{-1};
       Array<BrokerId> receivers{};
       bool is_withdrawal = false;
+      Array<BrokerEpoch> isr_epochs{};
     };
     std::string_view topic_name;
     Uuid topic_id;
@@ -63,6 +65,7 @@ inline void fields(Codec& c, AlterPartitionRequest::TopicData::PartitionData& m)
   c.tag(m.shared_end, 28, "shared_end", always());
   c.tag(m.receivers, 29, "receivers", always());
   c.tag(m.is_withdrawal, 30, "is_withdrawal", always());
+  c.tag(m.isr_epochs, 31, "isr_epochs", until(2));
 }
 inline void fields(Codec& c, AlterPartitionRequest::TopicData& m) {
   c.field(m.topic_name, "topic_name", until(1).or_dropped());
