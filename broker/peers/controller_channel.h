@@ -18,6 +18,8 @@ class ControllerChannel {
   // Prefers this listener whenever the controller advertises it. Called before the first request.
   void use_control_plane(Streams& streams, LinkSettings settings) { control_plane_.emplace(loop_, streams, view_, std::move(settings)); }
 
+  ClusterViewPtr view() const { return view_.get(); }
+
   // Errors: NOT_CONTROLLER while no controller is known, and those of send().
   template <class Response, class Request>
   void ask(const Request& request, int16_t version, Function<void(Result<Answer<Response>>)> done) {

@@ -56,6 +56,9 @@ IsrProposer::IsrProposer(BrokerId self, std::atomic<int64_t>& broker_epoch, Loop
 
 void IsrProposer::propose(PartitionPtr partition, IsrProposal proposal) {
   scope_.post([this, partition = std::move(partition), proposal = std::move(proposal)]() mutable {
+    // An unknown epoch is read at once, because a read after the request in flight could find the registration of a restart.
+    if (in_flight_ && !pause_.is_pending() && proposal.joining && epoch_of_joining(proposal).value < 0 && !proposal.is_withdrawn)
+      return verify(proposal.isr[*proposal.joining], {{partition->name(), {partition, proposal}}});
     add({std::move(partition), std::move(proposal)});
     flush();
   });
@@ -91,10 +94,8 @@ void IsrProposer::verify(BrokerId joining, Items items) {
 }
 
 void IsrProposer::reject_restarted(const Item& item) {
-  const size_t joining = *item.proposal.joining;
-  const BrokerEpoch epoch = epoch_of_joining(item.proposal);
-  log_info("Not adding broker {} to the ISR of {}: {}", item.proposal.isr[joining], item.partition->name(),
-           epoch.value < 0 ? "it is not registered" : "its broker epoch is no longer " + std::to_string(epoch.value));
+  log_info("Not adding broker {} to the ISR of {}: it has stopped or registered again since it caught up", item.proposal.isr[*item.proposal.joining],
+           item.partition->name());
   item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_applied, std::nullopt);
 }
 
@@ -131,9 +132,7 @@ void IsrProposer::flush_later() {
   if (!pause_.is_pending()) pause_.call_after(kPause, [this] { flush(); });
 }
 
-void IsrProposer::flush() {
-  if (in_flight_ || pause_.is_pending() || waiting_.empty()) return;
-  if (broker_epoch_.load() < 0) return flush_later();
+void IsrProposer::verify_waiting() {
   std::map<BrokerId, Items> unverified;
   for (auto at = waiting_.begin(); at != waiting_.end();) {
     const IsrProposal& proposal = at->second.proposal;
@@ -143,6 +142,28 @@ void IsrProposer::flush() {
     at = next;
   }
   for (auto& [joining, items] : unverified) verify(joining, std::move(items));
+}
+
+// A proposal can wait for long after its check in ZooKeeper, or for that check, and a Kafka controller does not repeat it.
+void IsrProposer::reject_departed() {
+  const ClusterViewPtr view = channel_.view();
+  std::vector<Item> departed;
+  std::erase_if(waiting_, [&](const auto& each) {
+    const IsrProposal& proposal = each.second.proposal;
+    if (!proposal.joining || proposal.may_be_written || proposal.is_withdrawn || !guard_on("H17 c") ||
+        view->is_live_since(proposal.isr[*proposal.joining], proposal.fetched_at))
+      return false;
+    departed.push_back(each.second);
+    return true;
+  });
+  for (const Item& item : departed) reject_restarted(item);
+}
+
+void IsrProposer::flush() {
+  if (in_flight_ || pause_.is_pending() || waiting_.empty()) return;
+  if (broker_epoch_.load() < 0) return flush_later();
+  verify_waiting();
+  reject_departed();
   if (waiting_.empty()) return;
   // A request names all its topics by id or all by name.
   Items batch;
@@ -219,6 +240,9 @@ void IsrProposer::send(Items items) {
 
 // The proposals stay pending meanwhile, so their partitions commit nothing with the new ISR.
 void IsrProposer::store_stamp(Items items, Result<Answer<AlterPartitionResponse>> answer) {
+  // While the controller was unreachable, the metadata did not show whether a joining broker has restarted.
+  if (!answer)
+    for (auto& [name, item] : waiting_) item.verified = false;
   if (!answer && answer.code() == ErrorCode::NOT_CONTROLLER) {
     // The channel itself returns NOT_CONTROLLER only if it knows no controller, so the request has not left this broker.
     flush_later();

@@ -37,7 +37,9 @@ class IsrProposer final : public IsrProposals {
 
   // On the loop.
   void add(Item item);
+  void verify_waiting();
   void verify(BrokerId joining, Items items);
+  void reject_departed();
   void look_whether_written(Item item);
   static void reject_restarted(const Item& item);
   void rewrite_state(Item item, CommittedPartitionState state);

@@ -230,6 +230,28 @@ TEST_F(IsrProposerTest, H17ARetryDoesNotAddARestartedReplicaThatSendsNoBrokerEpo
   EXPECT_TRUE(is_withdrawal());
 }
 
+TEST_F(IsrProposerTest, H17AProposalThatWaitsBehindAnotherDoesNotAddARestartedReplica) {
+  for (const bool is_answered : {false, true}) {
+    const int32_t epoch = is_answered ? 7 : 5;
+    let_two_join(epoch, false, BrokerEpoch());
+    controller_.expect<AlterPartitionRequest>();
+    let_two_join(epoch + 1, false, BrokerEpoch());
+    broker_.loop.advance(Duration::millis(100));
+    zookeeper_.erase(znodes::broker_path(kTwo));
+    registered();
+    if (is_answered) {
+      ClusterUpdate update{kThree, {}, view_.get()->brokers(), {}, false, broker_.loop.now()};
+      update.brokers[1].registration = registered();
+      view_.apply(update);
+      answer(ErrorCode::FENCED_LEADER_EPOCH);
+    } else {
+      controller_.hang_up();
+    }
+    broker_.loop.advance(Duration::seconds(2));
+    EXPECT_EQ(controller_.unanswered(), 0u) << is_answered;
+  }
+}
+
 TEST_F(IsrProposerTest, H17AnOldVersionHasTheEpochOfTheJoiningBrokerInATag) {
   IsrProposer proposer(kOne, broker_epoch_, broker_.loop, channel_, session_, guard_, 0);
   forwarded_.to = &proposer;

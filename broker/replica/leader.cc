@@ -217,8 +217,10 @@ Leader::Effects Leader::on_follower_fetch(const ReplicaFetch& fetch, MonoTime no
     std::vector<BrokerId> isr = committed_.isr;
     isr.push_back(fetch.follower);
     const size_t joining = isr.size() - 1;
-    effects.propose = propose(std::move(isr), joining);
-    effects.propose->registration = pending_->registration = fetch.registration;
+    propose(std::move(isr), joining);
+    pending_->registration = fetch.registration;
+    pending_->fetched_at = now;
+    effects.propose = pending_;
   } else if (committed_.shared_end.value >= 0) {
     effects.propose = update_eligibility(now);
   }

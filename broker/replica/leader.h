@@ -47,6 +47,7 @@ struct IsrProposal {
   bool is_withdrawn = false;
   // The joining broker's epoch if `broker_epochs` lacks it. It comes from the metadata, or else from ZooKeeper before the first attempt.
   BrokerEpoch registration{};
+  MonoTime fetched_at{};  // the time of the fetch with which the joining replica caught up
 
   // Sent again it is the same.
   bool operator==(const IsrProposal& other) const {
@@ -60,7 +61,7 @@ enum class ProposalOutcome {
   done,         // the answer carries the new state
   not_applied,  // INELIGIBLE_REPLICA, OPERATION_NOT_ATTEMPTED: this copy changed nothing
   superseded,   // FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION and their like: newer truth is on its way by LeaderAndIsr; keep what is pending,
-                // and try its other form first if it is withdrawn or follows a rewrite
+                // but send the addition again after a withdrawal, and a withdrawal once after a rewrite
   failed,       // any other error of the partition: sent again as what is unknown
   unknown,      // lost answer, NOT_CONTROLLER in a response: the same proposal is to be sent again
   not_sent,     // This attempt did not leave the broker. The proposal is sent again.

@@ -213,11 +213,16 @@ ClusterViewPtr ClusterView::after(const ClusterUpdate& update, ViewChanges& chan
     next->brokers_ = std::move(brokers);
     for (const BrokerView& each : *brokers_)
       if (!next->is_live(each.id)) changes.brokers_gone.push_back(each.id);
+    for (const BrokerView& each : *next->brokers_)
+      if (!is_live(each.id)) changes.brokers_come.push_back(each.id);
+  }
+  const bool has_same_controller = next->controller_epoch_ == controller_epoch_;
+  if (next->brokers_ != brokers_ || !has_same_controller) {
     auto live_since = std::make_shared<std::vector<MonoTime>>();
     for (const BrokerView& each : *next->brokers_) {
+      // Kafka's controllers report no registrations, and a new one does not report a restart before its election.
       const BrokerView* before = broker(each.id);
-      if (before == nullptr) changes.brokers_come.push_back(each.id);
-      const bool stays = before != nullptr && (before->registration == each.registration || before->registration.value < 0 || each.registration.value < 0);
+      const bool stays = before != nullptr && before->registration == each.registration && (has_same_controller || each.registration.value >= 0);
       live_since->push_back(stays ? (*live_since_)[static_cast<size_t>(before - brokers_->data())] : update.received_at);
     }
     next->live_since_ = std::move(live_since);

@@ -122,7 +122,7 @@ class ClusterView {
   int64_t brokers_digest() const { return brokers_digest_; }
   const BrokerView* broker(BrokerId id) const;
   bool is_live(BrokerId id) const { return broker(id) != nullptr; }
-  // True if the broker has been live in every view since `time`, with the same registration as far as the controller reports it.
+  // True if the broker is live, and the updates show that it has not registered again since `time`.
   bool is_live_since(BrokerId id, MonoTime time) const;
   // nullptr when the broker is not live or has no such listener.
   const Endpoint* endpoint(BrokerId id, std::string_view listener) const;
