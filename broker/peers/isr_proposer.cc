@@ -52,7 +52,7 @@ BrokerEpoch epoch_of_joining(const IsrProposal& proposal) {
 
 IsrProposer::IsrProposer(BrokerId self, std::atomic<int64_t>& broker_epoch, Loop& loop, ControllerChannel& channel, ZookeeperSession& session,
                          RestoreGuard& guard, int16_t version)
-    : self_(self), version_(version), broker_epoch_(broker_epoch), scope_(loop), channel_(channel), session_(session), guard_(guard) {}
+    : self_(self), version_(version), broker_epoch_(broker_epoch), loop_(loop), scope_(loop), channel_(channel), session_(session), guard_(guard) {}
 
 void IsrProposer::propose(PartitionPtr partition, IsrProposal proposal) {
   scope_.post([this, partition = std::move(partition), proposal = std::move(proposal)]() mutable {
@@ -94,7 +94,7 @@ void IsrProposer::verify(BrokerId joining, Items items) {
 }
 
 void IsrProposer::reject_restarted(const Item& item) {
-  log_info("Not adding broker {} to the ISR of {}: it has stopped or registered again since it caught up", item.proposal.isr[*item.proposal.joining],
+  log_info("Not adding broker {} to the ISR of {}: it may have stopped or restarted since it caught up", item.proposal.isr[*item.proposal.joining],
            item.partition->name());
   item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_applied, std::nullopt);
 }
@@ -159,9 +159,26 @@ void IsrProposer::reject_departed() {
   for (const Item& item : departed) reject_restarted(item);
 }
 
+// The waiting proposals have been delayed, perhaps by a controller that was too slow to report a restart. Their brokers are checked again,
+// which is impossible for one whose epoch was not read before the delay.
+void IsrProposer::expire_checks() {
+  std::vector<Item> unknown;
+  for (auto& [name, item] : waiting_) item.verified = false;
+  std::erase_if(waiting_, [&](const auto& each) {
+    const IsrProposal& proposal = each.second.proposal;
+    if (!proposal.joining || proposal.is_withdrawn || epoch_of_joining(proposal).value >= 0) return false;
+    unknown.push_back(each.second);
+    return true;
+  });
+  for (const Item& item : unknown) reject_restarted(item);
+}
+
 void IsrProposer::flush() {
   if (in_flight_ || pause_.is_pending() || waiting_.empty()) return;
-  if (broker_epoch_.load() < 0) return flush_later();
+  if (broker_epoch_.load() < 0) {
+    flush_later();
+    return expire_checks();
+  }
   verify_waiting();
   reject_departed();
   if (waiting_.empty()) return;
@@ -228,8 +245,9 @@ void IsrProposer::send(Items items) {
   request.topics = topics;
   in_flight_ = true;
   channel_.ask<AlterPartitionResponse>(request, version,
-                                       [this, items = std::move(items)](Result<Answer<AlterPartitionResponse>> answer) mutable {
+                                       [this, items = std::move(items), sent_at = loop_.now()](Result<Answer<AlterPartitionResponse>> answer) mutable {
                                          in_flight_ = false;
+                                         if (loop_.now() - sent_at > kCheckAgeMax) expire_checks();
                                          const ErrorCode error = answer ? answer->message.error_code : answer.code();
                                          if (error != ErrorCode::NONE)
                                            log_warn_every(Duration::seconds(10), "Failed to update the ISR of {} partitions: AlterPartition to the controller failed ({}{}). Retrying",
@@ -240,9 +258,6 @@ void IsrProposer::send(Items items) {
 
 // The proposals stay pending meanwhile, so their partitions commit nothing with the new ISR.
 void IsrProposer::store_stamp(Items items, Result<Answer<AlterPartitionResponse>> answer) {
-  // While the controller was unreachable, the metadata did not show whether a joining broker has restarted.
-  if (!answer)
-    for (auto& [name, item] : waiting_) item.verified = false;
   if (!answer && answer.code() == ErrorCode::NOT_CONTROLLER) {
     // The channel itself returns NOT_CONTROLLER only if it knows no controller, so the request has not left this broker.
     flush_later();

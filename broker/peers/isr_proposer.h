@@ -40,6 +40,7 @@ class IsrProposer final : public IsrProposals {
   void verify_waiting();
   void verify(BrokerId joining, Items items);
   void reject_departed();
+  void expire_checks();
   void look_whether_written(Item item);
   static void reject_restarted(const Item& item);
   void rewrite_state(Item item, CommittedPartitionState state);
@@ -50,10 +51,12 @@ class IsrProposer final : public IsrProposals {
   void on_answer(Items items, ErrorCode error, const AlterPartitionResponse* response);
 
   static constexpr Duration kPause = Duration::millis(50);
+  static constexpr Duration kCheckAgeMax = Duration::millis(100);
 
   const BrokerId self_;
   const int16_t version_;
   std::atomic<int64_t>& broker_epoch_;
+  Loop& loop_;
   Scope scope_;
   ControllerChannel& channel_;
   ZookeeperSession& session_;

@@ -231,24 +231,22 @@ TEST_F(IsrProposerTest, H17ARetryDoesNotAddARestartedReplicaThatSendsNoBrokerEpo
 }
 
 TEST_F(IsrProposerTest, H17AProposalThatWaitsBehindAnotherDoesNotAddARestartedReplica) {
-  for (const bool is_answered : {false, true}) {
-    const int32_t epoch = is_answered ? 7 : 5;
-    let_two_join(epoch, false, BrokerEpoch());
+  enum class Delay { lost_request, slow_response, new_controller };
+  int32_t epoch = 5;
+  for (const Delay delay : {Delay::lost_request, Delay::slow_response, Delay::new_controller}) {
+    let_two_join(epoch++, false, BrokerEpoch());
     controller_.expect<AlterPartitionRequest>();
-    let_two_join(epoch + 1, false, BrokerEpoch());
-    broker_.loop.advance(Duration::millis(100));
+    let_two_join(epoch++, false, BrokerEpoch());
+    broker_.loop.advance(Duration::millis(delay == Delay::new_controller ? 10 : 200));
     zookeeper_.erase(znodes::broker_path(kTwo));
     registered();
-    if (is_answered) {
-      ClusterUpdate update{kThree, {}, view_.get()->brokers(), {}, false, broker_.loop.now()};
-      update.brokers[1].registration = registered();
-      view_.apply(update);
-      answer(ErrorCode::FENCED_LEADER_EPOCH);
-    } else {
+    if (delay == Delay::new_controller) view_.apply({kThree, ControllerEpoch(9), {}, {}, true, broker_.loop.now()});
+    if (delay == Delay::lost_request)
       controller_.hang_up();
-    }
+    else
+      answer(ErrorCode::FENCED_LEADER_EPOCH);
     broker_.loop.advance(Duration::seconds(2));
-    EXPECT_EQ(controller_.unanswered(), 0u) << is_answered;
+    EXPECT_EQ(controller_.unanswered(), 0u) << epoch;
   }
 }
 
