@@ -72,7 +72,9 @@ void IsrProposer::add(Item item) {
 
 // Those that are as they were wait for the next request; the others are rejected.
 void IsrProposer::verify(BrokerId joining, Items items) {
+  ++reads_in_flight_;
   session_.exists(znodes::broker_path(joining), Watch::no, [this, joining, items = std::move(items)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
+    --reads_in_flight_;
     for (auto& [name, item] : items) {
       const BrokerEpoch fetched_as = epoch_of_joining(item.proposal);
       // A fetch before version 15 has no epoch. The broker must still be registered, which a controller of Kafka 2.8 does not check.
@@ -163,7 +165,8 @@ void IsrProposer::reject_departed() {
 // which is impossible for one whose epoch was not read before the delay.
 void IsrProposer::expire_checks() {
   std::vector<Item> unknown;
-  for (auto& [name, item] : waiting_) item.verified = false;
+  for (auto& [name, item] : waiting_)
+    if (std::exchange(item.verified, false)) awaits_reads_until_ = loop_.now() + kRecheckWaitMax;
   std::erase_if(waiting_, [&](const auto& each) {
     const IsrProposal& proposal = each.second.proposal;
     if (!proposal.joining || proposal.is_withdrawn || epoch_of_joining(proposal).value >= 0) return false;
@@ -180,6 +183,9 @@ void IsrProposer::flush() {
     return expire_checks();
   }
   verify_waiting();
+  // Without this wait, the rechecked proposals would miss every request to a slow controller.
+  if (reads_in_flight_ > 0 && loop_.now() < awaits_reads_until_) return flush_later();
+  awaits_reads_until_ = {};
   reject_departed();
   if (waiting_.empty()) return;
   // A request names all its topics by id or all by name.
@@ -247,7 +253,7 @@ void IsrProposer::send(Items items) {
   channel_.ask<AlterPartitionResponse>(request, version,
                                        [this, items = std::move(items), sent_at = loop_.now()](Result<Answer<AlterPartitionResponse>> answer) mutable {
                                          in_flight_ = false;
-                                         if (loop_.now() - sent_at > kCheckAgeMax) expire_checks();
+                                         if (!answer || loop_.now() - sent_at > kSlowRequest) expire_checks();
                                          const ErrorCode error = answer ? answer->message.error_code : answer.code();
                                          if (error != ErrorCode::NONE)
                                            log_warn_every(Duration::seconds(10), "Failed to update the ISR of {} partitions: AlterPartition to the controller failed ({}{}). Retrying",

@@ -51,7 +51,9 @@ class IsrProposer final : public IsrProposals {
   void on_answer(Items items, ErrorCode error, const AlterPartitionResponse* response);
 
   static constexpr Duration kPause = Duration::millis(50);
-  static constexpr Duration kCheckAgeMax = Duration::millis(100);
+  static constexpr Duration kSlowRequest = Duration::millis(100);
+  // The next request waits this long for repeated checks. The limit lets an ISR shrink while ZooKeeper does not respond.
+  static constexpr Duration kRecheckWaitMax = Duration::seconds(1);
 
   const BrokerId self_;
   const int16_t version_;
@@ -63,6 +65,8 @@ class IsrProposer final : public IsrProposals {
   RestoreGuard& guard_;
   Items waiting_;
   bool in_flight_ = false;
+  size_t reads_in_flight_ = 0;  // of verify()
+  MonoTime awaits_reads_until_{};
   Scope::Timer pause_{scope_};
 };
 

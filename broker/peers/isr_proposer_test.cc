@@ -250,6 +250,23 @@ TEST_F(IsrProposerTest, H17AProposalThatWaitsBehindAnotherDoesNotAddARestartedRe
   }
 }
 
+TEST_F(IsrProposerTest, ARecheckedProposalIsPartOfTheNextRequestToASlowController) {
+  const TopicPartition other{kPartition.topic, PartitionIndex(1)};
+  ASSERT_EQ(table_->become({{other, broker_.topic_id, broker_.registration, testing::ReplicasOnMemory::role(kOne, 5, {kOne})}}).front(), ErrorCode::NONE);
+  const auto propose_shrink = [&] {
+    proposer_.propose(table_->find(other.topic, other.partition), {LeaderEpoch(5), PartitionEpoch(5), {kOne}, {BrokerEpoch()}, std::nullopt});
+    broker_.loop.run_ready();
+  };
+  propose_shrink();
+  controller_.expect<AlterPartitionRequest>();
+  let_two_join(5, false, BrokerEpoch());
+  propose_shrink();
+  broker_.loop.advance(Duration::millis(200));
+  controller_.answer(AlterPartitionResponse());
+  broker_.loop.advance(Duration::millis(200));
+  EXPECT_EQ(controller_.expect<AlterPartitionRequest>().topics[0].partitions.size(), 2u);
+}
+
 TEST_F(IsrProposerTest, H17AnOldVersionHasTheEpochOfTheJoiningBrokerInATag) {
   IsrProposer proposer(kOne, broker_epoch_, broker_.loop, channel_, session_, guard_, 0);
   forwarded_.to = &proposer;
