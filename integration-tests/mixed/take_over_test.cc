@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include <filesystem>
 #include <fstream>
 #include <regex>
 #include <sstream>
@@ -201,6 +202,16 @@ class TakeOverTest : public testing::Test {
     ASSERT_TRUE(eventually(kTimeoutMs, [&] { return preflight("broker", "").status == 0; }));
   }
 
+  // A Kafka leader can stop with an uncommitted record, which Quokka then sets aside. That blocks
+  // the way back to Kafka before 3.7.
+  void move_strays_as_advised(int broker) const {
+    namespace fs = std::filesystem;
+    const fs::path data = cluster_->data_directory(broker);
+    for (const fs::path& entry : std::vector<fs::path>(fs::directory_iterator(data), {}))
+      if (entry.native().ends_with("-stray"))
+        fs::rename(entry, data.parent_path() / entry.filename());
+  }
+
   // Stops or starts the broker in place of the printed command. The real kafka-server-stop.sh would
   // stop every broker on this machine, including those of other tests.
   void perform(const std::string& command, int broker) {
@@ -211,7 +222,11 @@ class TakeOverTest : public testing::Test {
     } else if (command.ends_with(R"(/kafka-server-start.sh -daemon "$CONFIG")")) {
       cluster_->start_in_place(broker, is_for_kafka);
     } else {
-      const ShellResult result = run(command, broker);
+      ShellResult result = run(command, broker);
+      if (result.output.find("(stray-directory)") != std::string::npos) {
+        move_strays_as_advised(broker);
+        result = run(command, broker);
+      }
       ASSERT_EQ(result.status, 0) << ends_of_logs() << result.output;
       if (command.find("--wait-for-brokers") != std::string::npos) expect_service();
     }
