@@ -33,8 +33,8 @@ ProposalOutcome outcome_of(ErrorCode error) {
   }
 }
 
-// Returns the ISR without the replica that was to join. A foreign controller ignores the tag of a withdrawal, but it compares ISRs as
-// lists, so it increments the partition epoch for another order of the members. An ISR of one member has no other order; see rewrite_state().
+// Returns the ISR without the joining replica, in reverse order. Kafka and earlier releases ignore the withdrawal tag, but they treat a
+// reordered ISR as a change and increment the partition epoch. An ISR of one member cannot be reordered, so it needs rewrite_state().
 std::vector<BrokerId> isr_of_withdrawal(const IsrProposal& proposal) {
   std::vector<BrokerId> isr = proposal.isr;
   if (proposal.joining) std::erase(isr, proposal.isr[*proposal.joining]);
@@ -146,7 +146,8 @@ void IsrProposer::verify_waiting() {
   for (auto& [joining, items] : unverified) verify(joining, std::move(items));
 }
 
-// A proposal can wait for long after its check in ZooKeeper, or for that check, and a Kafka controller does not repeat it.
+// Rejects the unsent proposals whose joining broker may have restarted, according to the metadata. A restart can happen while a proposal
+// waits in the queue, and a Kafka controller would add that broker without checking its epoch.
 void IsrProposer::reject_departed() {
   const ClusterViewPtr view = channel_.view();
   std::vector<Item> departed;
@@ -161,8 +162,8 @@ void IsrProposer::reject_departed() {
   for (const Item& item : departed) reject_restarted(item);
 }
 
-// The waiting proposals have been delayed, perhaps by a controller that was too slow to report a restart. Their brokers are checked again,
-// which is impossible for one whose epoch was not read before the delay.
+// Makes the queued proposals read their joining broker's epoch from ZooKeeper again, because that broker may have restarted during a delay.
+// A proposal that has no epoch to compare is rejected.
 void IsrProposer::expire_checks() {
   std::vector<Item> unknown;
   for (auto& [name, item] : waiting_)

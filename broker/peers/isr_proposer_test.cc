@@ -267,7 +267,7 @@ TEST_F(IsrProposerTest, ARecheckedProposalIsPartOfTheNextRequestToASlowControlle
   EXPECT_EQ(controller_.expect<AlterPartitionRequest>().topics[0].partitions.size(), 2u);
 }
 
-TEST_F(IsrProposerTest, H17AnOldVersionHasTheEpochOfTheJoiningBrokerInATag) {
+TEST_F(IsrProposerTest, H17AlterPartitionV0CarriesTheJoiningBrokersEpochInATag) {
   IsrProposer proposer(kOne, broker_epoch_, broker_.loop, channel_, session_, guard_, 0);
   forwarded_.to = &proposer;
   let_two_join(5);

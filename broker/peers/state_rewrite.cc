@@ -19,8 +19,8 @@ Error error_of(const std::string& path, ZkOutcome outcome) {
           "ZooKeeper responded with " + std::string(name(outcome)) + " for " + path};
 }
 
-// The partition commits nothing until its state is written, so a notification that cannot be
-// created is left out.
+// Writes the state together with its ISR change notification. If the notification cannot be
+// created, the state is written alone, because acks=all requests wait for this write.
 void write(ZookeeperSession& session, const TopicPartition& partition, ZkOp set, bool notifies,
            Function<void(Status)> done) {
   std::vector<ZkOp> ops{set};

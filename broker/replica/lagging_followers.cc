@@ -8,8 +8,8 @@ namespace quokka {
 
 bool LaggingFollowers::on_fetch(BrokerId follower, Offset log_start, Offset log_end, Purges purges,
                                 MonoTime now, MonoTime sent_after) {
-  // A late copy of the first fetch would claim that the follower's copy began after a purge that it
-  // has missed.
+  // A fetch with an empty log marks the start of a new copy. A late duplicate of such a fetch is
+  // ignored, because it would hide that tombstones were purged since the copy really started.
   const bool is_empty = log_end <= std::max(log_start, Offset(0));
   MonoTime& newest = newest_fetches_[follower];
   if (is_empty && sent_after < newest) return true;

@@ -207,7 +207,7 @@ Leader::Effects Leader::on_follower_fetch(const ReplicaFetch& fetch, MonoTime no
   follower.leader_end_at_last_fetch = log_end_;
   follower.last_fetch = now;
   follower.quiet_until = now + fetch.quiet_for;
-  // A fetch that may be late does not count as live, but that must not hide a member of the ISR from DeleteRecords.
+  // `fetch.live` is also false for a possibly late fetch. An ISR member stays live then, because DeleteRecords waits only for live followers.
   follower.live = fetch.live || (follower.live && in_isr(fetch.follower));
 
   Effects effects;

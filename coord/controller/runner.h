@@ -69,7 +69,7 @@ class ControllerRunner {
 
   // Any thread. True from the election until the resignation, also while the new controller still reads.
   bool is_active() const { return published_->active.load(std::memory_order_acquire); }
-  // The time of this broker's latest election. Call is_active() first.
+  // When this broker became the controller. The value is meaningful only while is_active() is true.
   MonoTime elected_at() const { return {published_->elected_us.load()}; }
   // Any thread. Who /controller names, as read last; -1 none.
   BrokerId controller_id() const { return BrokerId(published_->controller_id.load(std::memory_order_acquire)); }
