@@ -1,6 +1,7 @@
 #include "broker/peers/isr_proposer.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -56,48 +57,94 @@ IsrProposer::IsrProposer(BrokerId self, std::atomic<int64_t>& broker_epoch, Loop
 
 void IsrProposer::propose(PartitionPtr partition, IsrProposal proposal) {
   scope_.post([this, partition = std::move(partition), proposal = std::move(proposal)]() mutable {
-    // An unknown epoch is read at once, because a read after the request in flight could find the registration of a restart.
-    if (in_flight_ && !pause_.is_pending() && proposal.joining && epoch_of_joining(proposal).value < 0 && !proposal.is_withdrawn)
-      return verify(proposal.isr[*proposal.joining], {{partition->name(), {partition, proposal}}});
-    add({std::move(partition), std::move(proposal)});
+    enqueue({std::move(partition), std::move(proposal)});
+    identify_joining();
     flush();
   });
 }
 
-void IsrProposer::add(Item item) {
+void IsrProposer::add(Items& items, Item item) {
   const auto epochs = [](const IsrProposal& proposal) { return std::pair(proposal.leader_epoch, proposal.partition_epoch); };
-  const auto [at, added] = waiting_.try_emplace(item.partition->name(), item);
+  const auto [at, added] = items.try_emplace(item.partition->name(), item);
   if (!added && (!guard_on("H14 d") || epochs(item.proposal) >= epochs(at->second.proposal))) at->second = std::move(item);
 }
 
-// Those that are as they were wait for the next request; the others are rejected.
-void IsrProposer::verify(BrokerId joining, Items items) {
-  ++reads_in_flight_;
-  session_.exists(znodes::broker_path(joining), Watch::no, [this, joining, items = std::move(items)](ZkOutcome outcome, const ZnodeStat& stat) mutable {
-    --reads_in_flight_;
+void IsrProposer::enqueue(Item item) {
+  if (!item.adds_broker()) return add(ready_, std::move(item));
+  Items& queue = epoch_of_joining(item.proposal).value < 0 ? unidentified_ : unchecked_;
+  add(queue, std::move(item));
+}
+
+void IsrProposer::read_registrations_of(Items items, Function<void(Items, const RegisteredEpochs&)> done) {
+  std::set<BrokerId> brokers;
+  for (const auto& [name, item] : items) brokers.insert(item.joining());
+  read_registrations(session_, brokers, [items = std::move(items), done = std::move(done)](const RegisteredEpochs& read) mutable { done(std::move(items), read); });
+}
+
+// Reads the epochs that neither the fetch nor the metadata had. It does not wait for the request in flight, because a later read could find
+// the registration of a restart.
+void IsrProposer::identify_joining() {
+  if (is_identifying_ || unidentified_.empty()) return;
+  is_identifying_ = true;
+  read_registrations_of(std::exchange(unidentified_, {}), [this](Items items, const RegisteredEpochs& registrations) {
+    is_identifying_ = false;
     for (auto& [name, item] : items) {
-      const BrokerEpoch fetched_as = epoch_of_joining(item.proposal);
-      // A fetch before version 15 has no epoch. The broker must still be registered, which a controller of Kafka 2.8 does not check.
-      if (outcome == ZkOutcome::ok && (!guard_on("H17 c") || fetched_as.value < 0 || stat.czxid == fetched_as.value)) {
-        item.verified = true;
-        item.proposal.registration = BrokerEpoch(stat.czxid);
-        add(std::move(item));
-      } else if ((outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) && item.proposal.may_be_written) {
-        look_whether_written(std::move(item));
-      } else if (outcome == ZkOutcome::ok || outcome == ZkOutcome::no_node) {
+      item.proposal.registration = registrations.at(item.joining()).value_or(BrokerEpoch());
+      if (item.proposal.registration.value >= 0 && loop_.now() - item.proposal.fetched_at <= kIdentifyTimeMax)
+        enqueue(std::move(item));
+      else
         reject_restarted(item);
-      } else {
-        flush_later();
-        item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_sent, std::nullopt);
-      }
     }
+    identify_joining();
     flush();
   });
 }
 
+void IsrProposer::flush() {
+  if (in_flight_ || pause_.is_pending() || check_wait_.is_pending() || (unchecked_.empty() && ready_.empty())) return;
+  if (broker_epoch_.load() < 0) return flush_later();
+  if (!unchecked_.empty() && !is_checking_) return check_joining();
+  if (!ready_.empty()) send_with({});
+}
+
+void IsrProposer::flush_later() {
+  if (!pause_.is_pending()) pause_.call_after(kPause, [this] { flush(); });
+}
+
+// A check is valid only for a request that leaves at once. Proposals that have to wait after it are checked again.
+void IsrProposer::check_joining() {
+  is_checking_ = true;
+  check_wait_.call_after(has_check_missed_ ? kCheckWaitAfterMiss : kCheckWait, [this] { flush(); });
+  read_registrations_of(std::exchange(unchecked_, {}), [this](Items checked, const RegisteredEpochs& registrations) {
+    is_checking_ = false;
+    check_wait_.cancel();
+    const ClusterViewPtr view = channel_.view();
+    std::erase_if(checked, [&](const auto& each) { return !passes_check(each.second, registrations, *view); });
+    has_check_missed_ = in_flight_;
+    if (!in_flight_ && broker_epoch_.load() >= 0 && !(checked.empty() && ready_.empty())) return send_with(std::move(checked));
+    for (auto& [name, item] : checked) enqueue(std::move(item));
+    flush();
+  });
+}
+
+// If the result is false, the proposal is rejected, repeated or looked up in ZooKeeper.
+bool IsrProposer::passes_check(const Item& item, const RegisteredEpochs& registrations, const ClusterView& view) {
+  const IsrProposal& proposal = item.proposal;
+  const std::optional<BrokerEpoch> registered = registrations.at(item.joining());
+  if (!registered) {
+    flush_later();
+    item.partition->control().on_isr_written(proposal, ProposalOutcome::not_sent, std::nullopt);
+    return false;
+  }
+  // The metadata can reveal that a fetch without an epoch was sent before the registration that identify_joining() has found.
+  const bool is_same = *registered == epoch_of_joining(proposal) && (proposal.may_be_written || view.is_live_since(item.joining(), proposal.fetched_at));
+  if (guard_on("H17 c") ? is_same : registered->value >= 0) return true;
+  proposal.may_be_written ? look_whether_written(item) : reject_restarted(item);
+  return false;
+}
+
 void IsrProposer::reject_restarted(const Item& item) {
-  log_info("Not adding broker {} to the ISR of {}: it may have stopped or restarted since it caught up", item.proposal.isr[*item.proposal.joining],
-           item.partition->name());
+  log_info("Not adding broker {} to the ISR of {}: it may have stopped or restarted since it caught up", item.joining(), item.partition->name());
   item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_applied, std::nullopt);
 }
 
@@ -108,8 +155,8 @@ void IsrProposer::look_whether_written(Item item) {
     if (outcome == ZkOutcome::ok && stat.version == item.proposal.partition_epoch.value) {
       reject_restarted(item);  // The leader then withdraws the earlier copy.
     } else if (outcome == ZkOutcome::ok) {
-      item.verified = true;  // asked again, it is refused for its version, or found to be there
-      add(std::move(item));
+      item.is_outdated = true;
+      enqueue(std::move(item));
       flush();
     } else {
       flush_later();
@@ -130,75 +177,13 @@ void IsrProposer::rewrite_state(Item item, CommittedPartitionState state) {
   });
 }
 
-void IsrProposer::flush_later() {
-  if (!pause_.is_pending()) pause_.call_after(kPause, [this] { flush(); });
-}
-
-void IsrProposer::verify_waiting() {
-  std::map<BrokerId, Items> unverified;
-  for (auto at = waiting_.begin(); at != waiting_.end();) {
-    const IsrProposal& proposal = at->second.proposal;
-    const bool known = at->second.verified || proposal.is_withdrawn || !proposal.joining;
-    const auto next = std::next(at);
-    if (!known) unverified[proposal.isr[*proposal.joining]].insert(waiting_.extract(at));
-    at = next;
-  }
-  for (auto& [joining, items] : unverified) verify(joining, std::move(items));
-}
-
-// Rejects the unsent proposals whose joining broker may have restarted, according to the metadata. A restart can happen while a proposal
-// waits in the queue, and a Kafka controller would add that broker without checking its epoch.
-void IsrProposer::reject_departed() {
-  const ClusterViewPtr view = channel_.view();
-  std::vector<Item> departed;
-  std::erase_if(waiting_, [&](const auto& each) {
-    const IsrProposal& proposal = each.second.proposal;
-    if (!proposal.joining || proposal.may_be_written || proposal.is_withdrawn || !guard_on("H17 c") ||
-        view->is_live_since(proposal.isr[*proposal.joining], proposal.fetched_at))
-      return false;
-    departed.push_back(each.second);
-    return true;
-  });
-  for (const Item& item : departed) reject_restarted(item);
-}
-
-// Makes the queued proposals read their joining broker's epoch from ZooKeeper again, because that broker may have restarted during a delay.
-// A proposal that has no epoch to compare is rejected.
-void IsrProposer::expire_checks() {
-  std::vector<Item> unknown;
-  for (auto& [name, item] : waiting_)
-    if (std::exchange(item.verified, false)) awaits_reads_until_ = loop_.now() + kRecheckWaitMax;
-  std::erase_if(waiting_, [&](const auto& each) {
-    const IsrProposal& proposal = each.second.proposal;
-    if (!proposal.joining || proposal.is_withdrawn || epoch_of_joining(proposal).value >= 0) return false;
-    unknown.push_back(each.second);
-    return true;
-  });
-  for (const Item& item : unknown) reject_restarted(item);
-}
-
-void IsrProposer::flush() {
-  if (in_flight_ || pause_.is_pending() || waiting_.empty()) return;
-  if (broker_epoch_.load() < 0) {
-    flush_later();
-    return expire_checks();
-  }
-  verify_waiting();
-  // Without this wait, the rechecked proposals would miss every request to a slow controller.
-  if (reads_in_flight_ > 0 && loop_.now() < awaits_reads_until_) return flush_later();
-  awaits_reads_until_ = {};
-  reject_departed();
-  if (waiting_.empty()) return;
-  // A request names all its topics by id or all by name.
+// Sends the checked proposals together with those that need no check. There must be at least one.
+void IsrProposer::send_with(Items checked) {
+  for (auto& [name, item] : std::exchange(ready_, {})) add(checked, std::move(item));
+  // A request names all its topics by id or all by name. The others wait for the next request.
+  const bool by_name = checked.begin()->second.partition->topic_id().is_zero();
   Items batch;
-  const bool by_id = !waiting_.begin()->second.partition->topic_id().is_zero();
-  for (auto at = waiting_.begin(); at != waiting_.end();) {
-    if (at->second.partition->topic_id().is_zero() == by_id) {
-      ++at;
-    } else {
-      batch.insert(waiting_.extract(at++));
-    }
-  }
+  for (auto& [name, item] : checked) item.partition->topic_id().is_zero() == by_name ? add(batch, std::move(item)) : enqueue(std::move(item));
   send(std::move(batch));
 }
 
@@ -252,9 +237,8 @@ void IsrProposer::send(Items items) {
   request.topics = topics;
   in_flight_ = true;
   channel_.ask<AlterPartitionResponse>(request, version,
-                                       [this, items = std::move(items), sent_at = loop_.now()](Result<Answer<AlterPartitionResponse>> answer) mutable {
+                                       [this, items = std::move(items)](Result<Answer<AlterPartitionResponse>> answer) mutable {
                                          in_flight_ = false;
-                                         if (!answer || loop_.now() - sent_at > kSlowRequest) expire_checks();
                                          const ErrorCode error = answer ? answer->message.error_code : answer.code();
                                          if (error != ErrorCode::NONE)
                                            log_warn_every(Duration::seconds(10), "Failed to update the ISR of {} partitions: AlterPartition to the controller failed ({}{}). Retrying",

@@ -1,6 +1,6 @@
 // Carries proposed in-sync sets to the controller: AlterPartition (KIP-497), all that is pending in one request, one request in flight.
 //
-// Before a replica is proposed to join, the epoch of its broker is read from ZooKeeper and compared with the one its fetches came with: a broker that
+// Directly before each request that adds a replica, the epoch of its broker is read from ZooKeeper and compared with the one its fetches came with: a broker that
 // began another life since may have lost the end of its log (KIP-903). Our controllers compare again; Kafka's with ZooKeeper do not.
 #pragma once
 
@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "broker/peers/controller_channel.h"
+#include "broker/peers/registration_reads.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replica_control.h"
 #include "broker/replica/restore_guard.h"
@@ -31,29 +32,37 @@ class IsrProposer final : public IsrProposals {
   struct Item {
     PartitionPtr partition;
     IsrProposal proposal;
-    bool verified = false;  // the joining broker's epoch was read
+    bool is_outdated = false;  // ZooKeeper has a later partition epoch, so the request can only reveal the current state.
+
+    // True if the request would add a broker, whose registration must therefore be checked first.
+    bool adds_broker() const { return proposal.joining && !proposal.is_withdrawn && !is_outdated; }
+    BrokerId joining() const { return proposal.isr[*proposal.joining]; }
   };
   using Items = std::map<TopicPartition, Item>;
 
   // On the loop.
-  void add(Item item);
-  void verify_waiting();
-  void verify(BrokerId joining, Items items);
-  void reject_departed();
-  void expire_checks();
+  static void add(Items& items, Item item);
+  void enqueue(Item item);
+  void read_registrations_of(Items items, Function<void(Items, const RegisteredEpochs&)> done);
+  void identify_joining();
+  void flush();
+  void flush_later();
+  void check_joining();
+  bool passes_check(const Item& item, const RegisteredEpochs& registrations, const ClusterView& view);
   void look_whether_written(Item item);
   static void reject_restarted(const Item& item);
   void rewrite_state(Item item, CommittedPartitionState state);
-  void flush();
-  void flush_later();
+  void send_with(Items checked);
   void send(Items items);
   void store_stamp(Items items, Result<Answer<AlterPartitionResponse>> answer);
   void on_answer(Items items, ErrorCode error, const AlterPartitionResponse* response);
 
   static constexpr Duration kPause = Duration::millis(50);
-  static constexpr Duration kSlowRequest = Duration::millis(100);
-  // The next request waits this long for repeated checks. The limit lets an ISR shrink while ZooKeeper does not respond.
-  static constexpr Duration kRecheckWaitMax = Duration::seconds(1);
+  // A registration that is read this soon after a fetch is that of the fetch's sender, because no machine reboots so quickly.
+  static constexpr Duration kIdentifyTimeMax = Duration::seconds(2);
+  // The other proposals wait this long for a check, so that an ISR can shrink while ZooKeeper does not respond. They wait longer if the
+  // previous check ended during their request, because a slow ZooKeeper would otherwise keep every replica from joining.
+  static constexpr Duration kCheckWait = Duration::millis(100), kCheckWaitAfterMiss = Duration::seconds(2);
 
   const BrokerId self_;
   const int16_t version_;
@@ -63,10 +72,10 @@ class IsrProposer final : public IsrProposals {
   ControllerChannel& channel_;
   ZookeeperSession& session_;
   RestoreGuard& guard_;
-  Items waiting_;
-  bool in_flight_ = false;
-  size_t reads_in_flight_ = 0;  // of verify()
-  MonoTime awaits_reads_until_{};
+  // A proposal that adds a broker waits in `unidentified_` until it has that broker's epoch, and then in `unchecked_`.
+  Items unidentified_, unchecked_, ready_;
+  bool in_flight_ = false, is_identifying_ = false, is_checking_ = false, has_check_missed_ = false;
+  Scope::Timer check_wait_{scope_};
   Scope::Timer pause_{scope_};
 };
 

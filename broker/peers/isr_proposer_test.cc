@@ -57,6 +57,13 @@ class IsrProposerTest : public ::testing::Test {
     ASSERT_TRUE(partition->read(read).ok());
     broker_.loop.run_ready();
   }
+  // Proposes a smaller ISR for a second partition.
+  void propose_other_shrink() {
+    const TopicPartition other{kPartition.topic, PartitionIndex(1)};
+    if (!table_->find(other.topic, other.partition)) table_->become({{other, broker_.topic_id, broker_.registration, testing::ReplicasOnMemory::role(kOne, 5, {kOne})}});
+    proposer_.propose(table_->find(other.topic, other.partition), {LeaderEpoch(5), PartitionEpoch(5), {kOne}, {BrokerEpoch()}, std::nullopt});
+    broker_.loop.run_ready();
+  }
   // The controller goes without an answer to what was proposed under version 5 of the state, and so does the broker that was to join.
   void lose_answer_and_joiner(int32_t version) {
     for (int32_t i = 0; i <= version; ++i) zookeeper_.put(znodes::partition_state_path(kPartition.topic, kPartition.partition), "{}");
@@ -231,14 +238,14 @@ TEST_F(IsrProposerTest, H17ARetryDoesNotAddARestartedReplicaThatSendsNoBrokerEpo
 }
 
 TEST_F(IsrProposerTest, H17AProposalThatWaitsBehindAnotherDoesNotAddARestartedReplica) {
-  enum class Delay { lost_request, slow_response, new_controller };
+  enum class Delay { lost_request, slow_response, quick_response, new_controller };
   int32_t epoch = 5;
-  for (const Delay delay : {Delay::lost_request, Delay::slow_response, Delay::new_controller}) {
+  for (const Delay delay : {Delay::lost_request, Delay::slow_response, Delay::quick_response, Delay::new_controller}) {
     let_two_join(epoch++, false, BrokerEpoch());
     controller_.expect<AlterPartitionRequest>();
     let_two_join(epoch++, false, BrokerEpoch());
-    broker_.loop.advance(Duration::millis(delay == Delay::new_controller ? 10 : 200));
-    zookeeper_.erase(znodes::broker_path(kTwo));
+    broker_.loop.advance(Duration::millis(delay == Delay::slow_response ? 200 : 10));
+    if (delay != Delay::new_controller) zookeeper_.erase(znodes::broker_path(kTwo));
     registered();
     if (delay == Delay::new_controller) view_.apply({kThree, ControllerEpoch(9), {}, {}, true, broker_.loop.now()});
     if (delay == Delay::lost_request)
@@ -250,21 +257,45 @@ TEST_F(IsrProposerTest, H17AProposalThatWaitsBehindAnotherDoesNotAddARestartedRe
   }
 }
 
-TEST_F(IsrProposerTest, ARecheckedProposalIsPartOfTheNextRequestToASlowController) {
-  const TopicPartition other{kPartition.topic, PartitionIndex(1)};
-  ASSERT_EQ(table_->become({{other, broker_.topic_id, broker_.registration, testing::ReplicasOnMemory::role(kOne, 5, {kOne})}}).front(), ErrorCode::NONE);
-  const auto propose_shrink = [&] {
-    proposer_.propose(table_->find(other.topic, other.partition), {LeaderEpoch(5), PartitionEpoch(5), {kOne}, {BrokerEpoch()}, std::nullopt});
-    broker_.loop.run_ready();
-  };
-  propose_shrink();
+TEST_F(IsrProposerTest, H17AnEpochThatZookeeperReportsLongAfterTheFetchIsNotUsed) {
+  session_.hold();
+  let_two_join(5, false, BrokerEpoch());
+  registered();
+  broker_.loop.advance(Duration::seconds(3));
+  session_.release();
+  broker_.loop.advance(Duration::seconds(2));
+  EXPECT_EQ(controller_.unanswered(), 0u);
+  fetch(BrokerEpoch());
+  EXPECT_EQ(controller_.unanswered(), 1u);
+}
+
+TEST_F(IsrProposerTest, AJoiningReplicaIsPartOfTheNextRequestToASlowController) {
+  propose_other_shrink();
   controller_.expect<AlterPartitionRequest>();
   let_two_join(5, false, BrokerEpoch());
-  propose_shrink();
-  broker_.loop.advance(Duration::millis(200));
+  propose_other_shrink();
+  broker_.loop.advance(Duration::seconds(5));
   controller_.answer(AlterPartitionResponse());
   broker_.loop.advance(Duration::millis(200));
   EXPECT_EQ(controller_.expect<AlterPartitionRequest>().topics[0].partitions.size(), 2u);
+}
+
+TEST_F(IsrProposerTest, ASlowZookeeperBlocksNeitherAShrinkNorAJoiningReplica) {
+  const auto proposed = [&] { return controller_.expect<AlterPartitionRequest>().topics[0].partitions.size(); };
+  session_.hold();
+  let_two_join(5);
+  propose_other_shrink();
+  broker_.loop.advance(Duration::millis(500));
+  EXPECT_EQ(proposed(), 1u) << "the shrink does not wait for the check";
+  session_.release();
+  propose_other_shrink();
+  session_.hold();
+  controller_.answer(AlterPartitionResponse());
+  for (int i = 0; i < 5; ++i) broker_.loop.advance(Duration::millis(100));
+  EXPECT_EQ(controller_.unanswered(), 0u) << "it waits for the second check";
+  session_.release();
+  broker_.loop.run_ready();
+  EXPECT_EQ(proposed(), 2u);
 }
 
 TEST_F(IsrProposerTest, H17AlterPartitionV0CarriesTheJoiningBrokersEpochInATag) {
@@ -412,7 +443,7 @@ TEST_F(IsrProposerTest, AProposalThatComesLateDoesNotTakeThePlaceOfANewerOne) {
   let_two_join(6);
   const PartitionPtr partition = table_->find(kPartition.topic, kPartition.partition);
   // The thread that made it was overtaken.
-  proposer_.propose(partition, {LeaderEpoch(5), PartitionEpoch(5), {kOne, kTwo}, {BrokerEpoch(), BrokerEpoch()}, 1});
+  proposer_.propose(partition, {LeaderEpoch(5), PartitionEpoch(5), {kOne, kTwo}, {BrokerEpoch(), registered()}, 1});
   broker_.loop.run_ready();
   broker_epoch_.store(41);
   broker_.loop.advance(Duration::millis(100));
