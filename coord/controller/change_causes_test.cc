@@ -29,7 +29,8 @@ class ChangeCausesTest : public testing::Test, protected CoreHarness {
     const LeaderAndIsr state = states.at(tp_);
     const AlterIsr asked{"t", {}, tp_.partition, state.leader_epoch, state.partition_epoch,
                          isr, {}, false};
-    handle(AlterPartitionRequested{{state.leader, registered.at(state.leader), 3, {asked}}});
+    handle(AlterPartitionRequested{
+        {state.leader, registered.at(state.leader), 3, {with_epochs(asked)}}});
   }
   // The changes since the last call, as "leaders, ISRs: cause".
   std::string reported() {

@@ -509,7 +509,8 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
     }
     if (answer.error == ErrorCode::NONE)
       answer.error = check_isr_proposal(request, asked, tp, picture_);
-    if (strands_leader(request, answer.error, partition)) {
+    if (strands_leader(request, answer.error, partition) ||
+        (answer.error == ErrorCode::NONE && may_add_restarted_broker(asked, tp, picture_))) {
       answer.error = ErrorCode::FENCED_LEADER_EPOCH;
       LeaderAndIsr state = *partition->state;
       state.leader_epoch = state.leader_epoch.next();

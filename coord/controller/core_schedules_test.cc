@@ -152,7 +152,7 @@ class Schedule : public CoreHarness {
     AlterIsr asked{tp.topic, {}, tp.partition, state->second.leader_epoch, state->second.partition_epoch, {leader->first}, {}, false};
     for (BrokerId id : assignment(tp).replicas)
       if (id != leader->first && registered.contains(id) && disks_[id].contains(tp) && (all || draw(3) != 0)) asked.isr.push_back(id);
-    handle(AlterPartitionRequested{{leader->first, leader->second, 3, {asked}}});
+    handle(AlterPartitionRequested{{leader->first, leader->second, 3, {all ? with_epochs(asked) : asked}}});
   }
 
   void elect_next() {

@@ -40,7 +40,7 @@ struct Cluster : CoreHarness {
     return AlterIsr{"t", {}, PartitionIndex(partition), state.leader_epoch, state.partition_epoch, std::move(isr), {}, state.recovering};
   }
   ErrorCode alter(int32_t broker, AlterIsr asked, int16_t version = 3) {
-    handle(AlterPartitionRequested{{BrokerId(broker), registered.at(BrokerId(broker)), version, {std::move(asked)}}});
+    handle(AlterPartitionRequested{{BrokerId(broker), registered.at(BrokerId(broker)), version, {with_epochs(std::move(asked))}}});
     EXPECT_TRUE(alter_answer);
     if (alter_answer->error != ErrorCode::NONE) return alter_answer->error;
     return alter_answer->partitions.at(0).error;

@@ -61,7 +61,8 @@ class EligibleReplicasTest : public ::testing::Test, public CoreHarness {
                          {},
                          shared_end,
                          std::move(receivers)};
-    handle(AlterPartitionRequested{{state.leader, registered.at(state.leader), 3, {asked}}});
+    handle(AlterPartitionRequested{
+        {state.leader, registered.at(state.leader), 3, {with_epochs(asked)}}});
   }
   void report_min_isr() {
     const BrokerId id(1);

@@ -5,6 +5,13 @@
 #include "protocol/base/guard.h"
 
 namespace quokka {
+namespace {
+
+BrokerEpoch epoch_of_member(const AlterIsr& asked, size_t index) {
+  return index < asked.isr_epochs.size() ? asked.isr_epochs[index] : BrokerEpoch();
+}
+
+}  // namespace
 
 ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked,
                              const TopicPartition& tp, const Picture& picture) {
@@ -44,7 +51,7 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
     if (!contains(partition.assignment.replicas, id) && !contains(state.isr, id))
       return ErrorCode::INVALID_REQUEST;
     if (std::count(asked.isr.begin(), asked.isr.end(), id) > 1) return ErrorCode::INVALID_REQUEST;
-    const BrokerEpoch epoch = i < asked.isr_epochs.size() ? asked.isr_epochs[i] : BrokerEpoch();
+    const BrokerEpoch epoch = epoch_of_member(asked, i);
     // The broker is not live, is shutting down, or has registered again since the leader saw it
     // fetch (H16, H17).
     if ((guard_on("H16 d") && !picture.is_eligible(id)) || is_unwanted_suspect(id) ||
@@ -54,6 +61,19 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
                                  : ErrorCode::OPERATION_NOT_ATTEMPTED;
   }
   return ErrorCode::NONE;
+}
+
+bool may_add_restarted_broker(const AlterIsr& asked, const TopicPartition& tp,
+                              const Picture& picture) {
+  if (asked.is_withdrawal || !guard_on("H17 h")) return false;
+  const PartitionPicture& partition = *picture.partition(tp);
+  for (size_t i = 0; i < asked.isr.size(); ++i) {
+    const LiveBroker* broker = picture.broker(asked.isr[i]);
+    if (broker != nullptr && broker->epoch > partition.registered_before &&
+        epoch_of_member(asked, i).value < 0 && !contains(partition.state->isr, asked.isr[i]))
+      return true;
+  }
+  return false;
 }
 
 bool strands_leader(const AlterIsrRequest& request, ErrorCode error,

@@ -12,6 +12,13 @@ namespace quokka {
 ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked,
                              const TopicPartition& tp, const Picture& picture);
 
+// Returns true if a valid proposal adds a broker without naming its epoch, and that broker may have
+// registered during the current leader epoch. It may then have caught up before a restart that lost
+// the end of its log. The leader gets a new leader epoch instead, in which the broker fetches
+// again.
+bool may_add_restarted_broker(const AlterIsr& asked, const TopicPartition& tp,
+                              const Picture& picture);
+
 // Kafka 2.8 and 3.0, which send version 0, neither retry nor drop a proposal that is rejected with
 // such an error. The proposed replica then holds back the high watermark, and the ISR never changes
 // again, until the leader gets a higher leader epoch. `partition` may be null.

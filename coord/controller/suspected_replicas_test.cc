@@ -46,7 +46,8 @@ class SuspectedReplicasTest : public ::testing::Test, public CoreHarness {
     AlterIsr asked{"t", {}, tp_.partition, state.leader_epoch, state.partition_epoch, {}, {}};
     for (const int32_t id : ids) asked.isr.emplace_back(id);
     asked.min_insync_replicas = min_isr_;
-    handle(AlterPartitionRequested{{state.leader, registered.at(state.leader), 3, {asked}}});
+    handle(AlterPartitionRequested{
+        {state.leader, registered.at(state.leader), 3, {with_epochs(asked)}}});
     return alter_answer->partitions.at(0).error;
   }
   std::string now() const { return quokka::str(states.at(tp_)); }

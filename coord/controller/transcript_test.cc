@@ -107,7 +107,7 @@ class Transcript {
       asked.partition_epoch = words.at(3) == "now" ? now.partition_epoch : PartitionEpoch(std::stoi(words[3]));
       asked.isr = replicas(words.at(4));
       const BrokerId id = broker(words[0]);
-      harness_.handle(AlterPartitionRequested{{id, harness_.registered.at(id), 3, {asked}}});
+      harness_.handle(AlterPartitionRequested{{id, harness_.registered.at(id), 3, {harness_.with_epochs(asked)}}});
     } else if (verb == "preferred") {
       std::vector<TopicPartition> partitions;
       for (const std::string& word : words) partitions.push_back(tp(word));

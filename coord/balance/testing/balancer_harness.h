@@ -107,7 +107,7 @@ class BalancerHarness {
     const AlterIsr proposal{tp.topic, {}, tp.partition, state.leader_epoch, state.partition_epoch,
                             isr,      {}, false};
     cluster.handle(AlterPartitionRequested{
-        {state.leader, cluster.registered.at(state.leader), 3, {proposal}}});
+        {state.leader, cluster.registered.at(state.leader), 3, {cluster.with_epochs(proposal)}}});
   }
   // Each second, all live replicas catch up.
   void run(int64_t seconds) {

@@ -146,6 +146,7 @@ class LargeClusterTest : public ::testing::Test {
       AlterIsr proposal{tp.topic,  {}, tp.partition, state.leader_epoch, state.partition_epoch,
                         state.isr, {}};
       proposal.isr.push_back(id);
+      for (const BrokerId member : proposal.isr) proposal.isr_epochs.push_back(epoch_of(member));
       by_leader[state.leader].push_back(std::move(proposal));
     }
     return by_leader;

@@ -43,7 +43,7 @@ struct Moving : ::testing::Test, RunnerCluster {
     const znodes::PartitionState now = state("t", partition);
     AlterIsr asked{"t", {}, PartitionIndex(partition), now.leader_epoch, PartitionEpoch(state_version("t", partition)), std::move(isr), {}, false};
     std::optional<AlterIsrAnswer> answer;
-    nodes.at(controller())->runner.alter_partition({now.leader, epoch(now.leader.value), 3, {asked}}, [&](AlterIsrAnswer given) { answer = std::move(given); });
+    nodes.at(controller())->runner.alter_partition({now.leader, epoch(now.leader.value), 3, {with_epochs(asked)}}, [&](AlterIsrAnswer given) { answer = std::move(given); });
     loop.run_ready();
     return answer && answer->partitions.size() == 1 ? answer->partitions[0].error : ErrorCode::UNKNOWN_SERVER_ERROR;
   }

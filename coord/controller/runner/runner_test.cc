@@ -36,7 +36,7 @@ struct ThreeBrokers : ::testing::Test, RunnerCluster {
     asked.partition_epoch = PartitionEpoch(state_version("t", partition));
     asked.isr = std::move(isr);
     std::optional<AlterIsrAnswer> answer;
-    nodes.at(to)->runner.alter_partition({BrokerId(broker), epoch(broker), 3, {asked}}, [&](AlterIsrAnswer given) { answer = std::move(given); });
+    nodes.at(to)->runner.alter_partition({BrokerId(broker), epoch(broker), 3, {with_epochs(asked)}}, [&](AlterIsrAnswer given) { answer = std::move(given); });
     loop.run_ready();
     EXPECT_TRUE(answer.has_value());
     if (!answer) return ErrorCode::UNKNOWN_SERVER_ERROR;
@@ -342,7 +342,7 @@ TEST_F(ThreeBrokers, WhatAWatchTellsIsReadWhenItsTurnComes_H36) {
     ASSERT_EQ(alter(1, 1, 0, ids({1, 2})), ErrorCode::NONE);
     zookeeper.put("/admin/preferred_replica_election", znodes::encode_partitions({{"u", PartitionIndex(0)}}));
     AlterIsr asked{"u", {}, PartitionIndex(0), state("u", 0).leader_epoch, PartitionEpoch(state_version("u", 0)), ids({1, 3}), {}, false};
-    nodes.at(1)->runner.alter_partition({BrokerId(1), epoch(1), 3, {asked}}, [](AlterIsrAnswer) {});
+    nodes.at(1)->runner.alter_partition({BrokerId(1), epoch(1), 3, {with_epochs(asked)}}, [](AlterIsrAnswer) {});
     loop.run_ready();
     zookeeper.put("/admin/preferred_replica_election", znodes::encode_partitions({{"u", PartitionIndex(0)}}));
     loop.run_ready();

@@ -68,6 +68,12 @@ class CoreHarness {
   static LiveBroker live(BrokerId id, BrokerEpoch epoch) {
     return {BrokerView{id, {Endpoint{"PLAINTEXT", "host" + std::to_string(id.value), 9092, 0}}, std::nullopt}, epoch};
   }
+  // Adds the current epochs of the members to a proposal that has none, as a leader of this release does.
+  AlterIsr with_epochs(AlterIsr asked) const {
+    if (!asked.isr_epochs.empty()) return asked;
+    for (BrokerId id : asked.isr) asked.isr_epochs.push_back(registered.contains(id) ? registered.at(id) : BrokerEpoch());
+    return asked;
+  }
   std::vector<LiveBroker> live_brokers() const {
     std::vector<LiveBroker> found;
     for (const auto& [id, epoch] : registered) found.push_back({live(id, epoch).view, epoch, with_eligibility.contains(id), false, with_eligibility.contains(id)});

@@ -157,6 +157,11 @@ class RunnerCluster {
   int32_t state_version(const std::string& topic, int32_t partition) const {
     return zookeeper.stat(znodes::partition_state_path(topic, PartitionIndex(partition))).version;
   }
+  // Adds the current epochs of the members to a proposal, as a leader of this release does.
+  AlterIsr with_epochs(AlterIsr asked) const {
+    for (BrokerId id : asked.isr) asked.isr_epochs.push_back(zookeeper.has(znodes::broker_path(id)) ? epoch(id.value) : BrokerEpoch());
+    return asked;
+  }
   BrokerEpoch epoch(int32_t id) const { return BrokerEpoch(zookeeper.stat(znodes::broker_path(BrokerId(id))).czxid); }
   // 0: there is none.
   int32_t controller() const {
