@@ -418,6 +418,33 @@ TEST_F(TopicHandlersTest, WhatBrokersAskOfTheController) {
   EXPECT_EQ(answer->response.topics[0].partitions[1].error_code, ErrorCode::UNKNOWN_TOPIC_ID);
 }
 
+TEST_F(TopicHandlersTest, H17TheControllerComparesTheEpochInTheTagOfAnEarlyVersion) {
+  NewTopicAsked topic = new_topic("a");
+  topic.replication_factor = 2;
+  ASSERT_EQ(create({topic})->response.topics[0].error_code, ErrorCode::NONE);
+  const znodes::PartitionState state = cluster_.state("a", 0);
+  const BrokerId follower = state.isr.at(1);
+  const auto propose = [&](const std::vector<BrokerId>& isr, const std::vector<BrokerEpoch>& epochs) {
+    std::vector<AlterPartitionRequest::TopicData::PartitionData> partitions(1);
+    partitions[0].leader_epoch = state.leader_epoch;
+    partitions[0].partition_epoch = PartitionEpoch(cluster_.state_version("a", 0));
+    partitions[0].new_isr = isr;
+    partitions[0].isr_epochs = epochs;
+    std::vector<AlterPartitionRequest::TopicData> topics(1);
+    topics[0].topic_name = "a";
+    topics[0].partitions = partitions;
+    AlterPartitionRequest alter;
+    alter.broker_id = state.leader;
+    alter.broker_epoch = cluster_.epoch(state.leader.value);
+    alter.topics = topics;
+    return brokers_[1]->ask<AlterPartitionResponse>(handle_alter_partition, alter, 1)->response.topics[0].partitions[0].error_code;
+  };
+  ASSERT_EQ(propose({state.leader}, {}), ErrorCode::NONE);
+  const BrokerEpoch current = cluster_.epoch(follower.value);
+  EXPECT_EQ(propose(state.isr, {BrokerEpoch(), BrokerEpoch(current.value - 1)}), ErrorCode::OPERATION_NOT_ATTEMPTED);
+  EXPECT_EQ(propose(state.isr, {BrokerEpoch(), current}), ErrorCode::NONE);
+}
+
 TEST_F(TopicHandlersTest, A10AnIsrProposalOnAConnectionFromBeforeTheElectionMayBeLate) {
   const auto is_dropped = [&](MonoTime connected_at) {
     CallUnderTest call(cluster_.loop, AlterPartitionRequest(), 3);

@@ -209,6 +209,15 @@ TEST(LeaderTest, H17AFetchThatCarriesNoEpochDoesNotUndoWhatIsKnown) {
   EXPECT_EQ(again.propose->broker_epochs[1], BrokerEpoch());
 }
 
+TEST(LeaderTest, DeleteRecordsStillWaitsForAnIsrMemberWhoseFetchMayBeLate) {
+  Leader leader = make_leader({kSelf, kTwo});
+  for (const bool live : {true, false}) {
+    leader.on_follower_fetch({kTwo, BrokerEpoch(), Offset(10), Offset(3), live}, MonoTime{1});
+    leader.on_follower_fetch({kThree, BrokerEpoch(), Offset(2), Offset(1), live}, MonoTime{1});
+  }
+  EXPECT_EQ(leader.low_watermark(Offset(5)), Offset(3));
+}
+
 TEST(LeaderTest, H19WhoDiesAfterItsLastFetchDoesNotHoldTheHighWatermark) {
   Leader leader = make_leader({kSelf}, 1, Offset(10), Offset(10));
   const auto joining = leader.on_follower_fetch({kTwo, BrokerEpoch(), Offset(10), Offset(0), true}, MonoTime{1});
