@@ -89,11 +89,17 @@ void IsrProposer::identify_joining() {
   read_registrations_of(std::exchange(unidentified_, {}), [this](Items items, const RegisteredEpochs& registrations) {
     is_identifying_ = false;
     for (auto& [name, item] : items) {
-      item.proposal.registration = registrations.at(item.joining()).value_or(BrokerEpoch());
-      if (item.proposal.registration.value >= 0 && loop_.now() - item.proposal.fetched_at <= kIdentifyTimeMax)
-        enqueue(std::move(item));
-      else
+      const std::optional<BrokerEpoch> registered = registrations.at(item.joining());
+      if (!registered || loop_.now() - item.proposal.fetched_at > kIdentifyTimeMax) {
+        log_warn_every(Duration::seconds(10), "Failed to add broker {} to the ISR of {}: ZooKeeper did not report its registration in time. Retrying",
+                       item.joining(), name);
+        item.partition->control().on_isr_written(item.proposal, ProposalOutcome::not_applied, std::nullopt);
+      } else if (registered->value < 0) {
         reject_restarted(item);
+      } else {
+        item.proposal.registration = *registered;
+        enqueue(std::move(item));
+      }
     }
     identify_joining();
     flush();
@@ -111,7 +117,7 @@ void IsrProposer::flush_later() {
   if (!pause_.is_pending()) pause_.call_after(kPause, [this] { flush(); });
 }
 
-// A check is valid only for a request that leaves at once. Proposals that have to wait after it are checked again.
+// A check is valid only for a request that goes to the channel at once. Proposals that have to wait after it are checked again.
 void IsrProposer::check_joining() {
   is_checking_ = true;
   check_wait_.call_after(has_check_missed_ ? kCheckWaitAfterMiss : kCheckWait, [this] { flush(); });
@@ -154,7 +160,7 @@ void IsrProposer::look_whether_written(Item item) {
   session_.get(znodes::partition_state_path(name.topic, name.partition), Watch::no, [this, item = std::move(item)](ZkOutcome outcome, ZnodeData, const ZnodeStat& stat) mutable {
     if (outcome == ZkOutcome::ok && stat.version == item.proposal.partition_epoch.value) {
       reject_restarted(item);  // The leader then withdraws the earlier copy.
-    } else if (outcome == ZkOutcome::ok) {
+    } else if (outcome == ZkOutcome::ok && stat.version > item.proposal.partition_epoch.value) {
       item.is_outdated = true;
       enqueue(std::move(item));
       flush();

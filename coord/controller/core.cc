@@ -509,8 +509,7 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
     }
     if (answer.error == ErrorCode::NONE)
       answer.error = check_isr_proposal(request, asked, tp, picture_);
-    if (strands_leader(request, answer.error, partition) ||
-        (answer.error == ErrorCode::NONE && may_add_restarted_broker(asked, tp, picture_))) {
+    if (strands_leader(request, answer.error, partition)) {
       answer.error = ErrorCode::FENCED_LEADER_EPOCH;
       LeaderAndIsr state = *partition->state;
       state.leader_epoch = state.leader_epoch.next();
@@ -523,14 +522,14 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
       answer.state = *partition->state;
       LeaderAndIsr state = *partition->state;
       if (!asked.is_withdrawal) {
-        state.isr = asked.isr;
+        state.isr = admitted_isr(asked, tp, picture_);
         state.recovering = asked.recovering;
         state.eligibility = eligible_.after(tp, state, asked);
       } else if (std::ranges::is_permutation(asked.isr, state.isr)) {
         state.isr = asked.isr;  // A foreign successor recognizes a retry only by this order.
       }
       // A late copy of an earlier proposal must not undo the ones after it.
-      if ((asked.is_withdrawal || state != answer.state) &&
+      if ((asked.is_withdrawal || state != answer.state || state.isr != asked.isr) &&
           asked.partition_epoch == state.partition_epoch) {
         propose(effects, {tp, Cause::alter_partition, std::move(state), false,
                           alter_answer_->partitions.size()});

@@ -1,4 +1,4 @@
-// Tests proposals that name no broker epochs, as those of Kafka leaders before protocol 3.5.
+// Tests proposals that name no broker epochs, as those of Kafka leaders.
 #include <gtest/gtest.h>
 
 #include "coord/controller/testing/core_harness.h"
@@ -27,49 +27,54 @@ class UnnamedEpochTest : public ::testing::Test, protected CoreHarness {
     const LeaderAndIsr& state = states.at(tp_);
     return {"t", {}, tp_.partition, state.leader_epoch, state.partition_epoch, isr, {}, false};
   }
-  ErrorCode send(const AlterIsr& asked) {
+  // Returns the ISR of the response, which must be the stored one.
+  Replicas send(const AlterIsr& asked) {
     handle(AlterPartitionRequested{{kOne, registered.at(kOne), 2, {asked}}});
-    return alter_answer.value_or(AlterIsrAnswer()).partitions.at(0).error;
+    const auto answer = alter_answer.value_or(AlterIsrAnswer()).partitions.at(0);
+    EXPECT_EQ(answer.error, ErrorCode::NONE);
+    EXPECT_EQ(answer.state, states.at(tp_));
+    EXPECT_EQ(answer.state.leader_epoch, asked.leader_epoch);
+    return answer.state.isr;
   }
 
+  const Replicas two_{kOne, kTwo}, all_{kOne, kTwo, kThree};
   const TopicPartition tp_{"t", PartitionIndex(0)};
   int64_t last_epoch_ = 100;
 };
 
 TEST_F(UnnamedEpochTest, AProposalFromBeforeARestartAddsNobody) {
   restart(kThree);
-  const AlterIsr delayed = proposal({kOne, kTwo, kThree});
+  const AlterIsr delayed = proposal(all_);
   restart(kThree);
-  EXPECT_EQ(send(delayed), ErrorCode::FENCED_LEADER_EPOCH);
-  EXPECT_EQ(send(delayed), ErrorCode::FENCED_LEADER_EPOCH);
-  EXPECT_EQ(states.at(tp_).isr, (Replicas{kOne, kTwo}));
-  EXPECT_EQ(states.at(tp_).leader_epoch, delayed.leader_epoch.next());
-  EXPECT_EQ(send(proposal({kOne, kTwo, kThree})), ErrorCode::NONE);
+  EXPECT_EQ(send(delayed), two_);
+  EXPECT_EQ(send(delayed), two_) << "the first response was lost";
+  EXPECT_EQ(states.at(tp_).partition_epoch, delayed.partition_epoch.next());
+  EXPECT_EQ(send(proposal(all_)), all_);
 }
 
-TEST_F(UnnamedEpochTest, AChangeOfTheIsrAloneDoesNotProveALaterFetch) {
+TEST_F(UnnamedEpochTest, ANewControllerAlsoReportsTheStateToARetry) {
   restart(kThree);
-  EXPECT_EQ(send(proposal({kOne})), ErrorCode::NONE);
-  EXPECT_EQ(send(proposal({kOne, kThree})), ErrorCode::FENCED_LEADER_EPOCH);
+  const AlterIsr repeated = proposal(all_);
+  EXPECT_EQ(send(repeated), two_);
+  elect(ControllerEpoch(2));
+  EXPECT_EQ(send(repeated), two_);
 }
 
 TEST_F(UnnamedEpochTest, AFollowerThatOnlyLaggedRejoinsAtOnce) {
-  EXPECT_EQ(send(proposal({kOne, kTwo})), ErrorCode::NONE);
-  EXPECT_EQ(send(proposal({kOne, kTwo, kThree})), ErrorCode::NONE);
+  EXPECT_EQ(send(proposal(two_)), two_);
+  EXPECT_EQ(send(proposal(all_)), all_);
 }
 
-TEST_F(UnnamedEpochTest, ANewControllerDoesNotKnowWhenTheLeaderEpochBegan) {
-  EXPECT_EQ(send(proposal({kOne, kTwo})), ErrorCode::NONE);
+TEST_F(UnnamedEpochTest, ANewControllerDoesNotKnowWhenThePartitionEpochBegan) {
+  EXPECT_EQ(send(proposal(two_)), two_);
   elect(ControllerEpoch(2));
-  EXPECT_EQ(send(proposal({kOne, kTwo, kThree})), ErrorCode::FENCED_LEADER_EPOCH);
-  EXPECT_EQ(send(proposal({kOne, kTwo, kThree})), ErrorCode::NONE);
+  EXPECT_EQ(send(proposal(all_)), two_);
+  EXPECT_EQ(send(proposal(all_)), all_);
 }
 
-TEST_F(UnnamedEpochTest, ANamedEpochCostsNoLeaderEpoch) {
+TEST_F(UnnamedEpochTest, ANamedEpochNeedsNoSecondProposal) {
   restart(kThree);
-  AlterIsr asked = proposal({kOne, kTwo, kThree});
-  asked.isr_epochs = {BrokerEpoch(), BrokerEpoch(), registered.at(kThree)};
-  EXPECT_EQ(send(asked), ErrorCode::NONE);
+  EXPECT_EQ(send(with_epochs(proposal(all_))), all_);
 }
 
 }  // namespace

@@ -134,9 +134,7 @@ void Picture::put_state(const TopicPartition& tp, std::optional<LeaderAndIsr> st
   // The ISR of the backup is unknown if Kafka has rewritten the znode, or somebody has deleted it.
   if (state && state->eligibility.is_restored && state->isr.empty())
     state->isr = partition.assignment.replicas;
-  if (is_own_write && state &&
-      (!partition.state || state->leader_epoch > partition.state->leader_epoch))
-    partition.registered_before = newest_registration_;
+  if (is_own_write) partition.registered_before = newest_registration_;
   partition.state = std::move(state);
 }
 

@@ -19,8 +19,8 @@ namespace quokka {
 struct PartitionPicture {
   Assignment assignment;
   std::optional<LeaderAndIsr> state;  // nullopt if it never had a leader and has no state znode
-  // Every broker whose epoch is at most this one registered before the current leader epoch began.
-  // It is -1 if an earlier controller has written that leader epoch.
+  // Every broker whose epoch is at most this one registered before the current partition epoch
+  // began. It is -1 until this controller has written the state.
   BrokerEpoch registered_before{};
 };
 

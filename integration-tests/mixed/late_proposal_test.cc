@@ -94,8 +94,8 @@ TEST_F(MixedLateProposalTest, AWithdrawnProposalAddsNobodyToAnIsrOfOne) {
   expect_follower_to_join_only_after_a_fetch();
 }
 
-TEST_F(MixedLateProposalTest, AKafkaLeaderWithoutBrokerEpochsAddsNoRestartedFollower) {
-  ASSERT_NO_FATAL_FAILURE(start_cluster(kLeader, {{"inter.broker.protocol.version", "3.4"}}));
+TEST_F(MixedLateProposalTest, AKafkaLeaderAddsNoRestartedFollower) {
+  ASSERT_NO_FATAL_FAILURE(start_cluster(kLeader, {}));
   produce();
   ASSERT_NO_FATAL_FAILURE(hold_proposal_of_follower());
   expect_follower_to_join_only_after_a_fetch();
