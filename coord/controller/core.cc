@@ -413,6 +413,7 @@ void ControllerCore::forget_topic(const std::string& name) {
   outbox_.forgotten(name, *topic);
   inquiries_.end_all_of(name);
   eligible_.forget_topic(name);
+  deferred_joins_.forget_topic(name);
   full_disks_.forget_topic(name);
   maintenance_.store_reports().forget_topic(name);
   reassignments_.forget_topic(name);
@@ -518,18 +519,22 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
     // Leaders that send version 0 retry only after an error of the whole request.
     if (request.version == 0 && answer.error == ErrorCode::NOT_CONTROLLER)
       alter_answer_->error = answer.error;
-    if (answer.error == ErrorCode::NONE) {
+    if (answer.error == ErrorCode::NONE && deferred_joins_.defer(request, asked, tp)) {
+      answer.state = *partition->state;
+      // The leader adopts this state, and could add no follower if it were recovering again.
+      answer.state.recovering = asked.recovering;
+    } else if (answer.error == ErrorCode::NONE) {
       answer.state = *partition->state;
       LeaderAndIsr state = *partition->state;
       if (!asked.is_withdrawal) {
-        state.isr = admitted_isr(asked, tp, picture_);
+        state.isr = asked.isr;
         state.recovering = asked.recovering;
         state.eligibility = eligible_.after(tp, state, asked);
       } else if (std::ranges::is_permutation(asked.isr, state.isr)) {
         state.isr = asked.isr;  // A foreign successor recognizes a retry only by this order.
       }
       // A late copy of an earlier proposal must not undo the ones after it.
-      if ((asked.is_withdrawal || state != answer.state || state.isr != asked.isr) &&
+      if ((asked.is_withdrawal || state != answer.state) &&
           asked.partition_epoch == state.partition_epoch) {
         propose(effects, {tp, Cause::alter_partition, std::move(state), false,
                           alter_answer_->partitions.size()});

@@ -20,6 +20,7 @@
 // - Maintenance keeps leaderships away from suspects, from the brokers that an operator has named,
 //   from the replicas that FullDisks lists, and from those that cannot use the object store.
 // - SuspectedReplicas takes suspects out of ISRs.
+// - DeferredJoins makes a leader that names no broker epochs propose a follower twice.
 //
 // Only one thread at a time may call it.
 #pragma once
@@ -30,6 +31,7 @@
 #include <string>
 #include <vector>
 
+#include "coord/controller/deferred_joins.h"
 #include "coord/controller/effects.h"
 #include "coord/controller/eligible_replicas.h"
 #include "coord/controller/events.h"
@@ -204,6 +206,7 @@ class ControllerCore {
   LogInquiries inquiries_{picture_, outbox_};
   EligibleReplicas eligible_{picture_, inquiries_, config_.min_insync_replicas};
   SuspectedReplicas suspected_{picture_, eligible_, config_.id};
+  DeferredJoins deferred_joins_{picture_};
   RemovedReplicas removed_replicas_{picture_, outbox_};
   TopicDeletions deletions_{picture_, outbox_, removed_replicas_};
   OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_, eligible_};

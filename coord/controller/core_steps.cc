@@ -399,7 +399,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   std::optional<LeaderAndIsr> leaderless;
   if (is_election && leader_before.value < 0) leaderless = partition->state;
   const bool is_postponed = can_metadata_wait(proposal);
-  picture_.put_state(proposal.tp, std::move(state), /*is_own_write=*/true);
+  picture_.put_state(proposal.tp, std::move(state));
   if (guard_on("H39"))
     is_postponed ? outbox_.postpone_metadata(proposal.tp) : outbox_.metadata(proposal.tp);
   if (picture_.is_deleting(proposal.tp.topic))

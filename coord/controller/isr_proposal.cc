@@ -5,26 +5,6 @@
 #include "protocol/base/guard.h"
 
 namespace quokka {
-namespace {
-
-BrokerEpoch epoch_of_member(const AlterIsr& asked, size_t index) {
-  return index < asked.isr_epochs.size() ? asked.isr_epochs[index] : BrokerEpoch();
-}
-
-// Returns the proposed ISR without the brokers that join without an epoch and are `is_omitted`.
-template <class Predicate>
-Replicas without_unnamed_joiners(const AlterIsr& asked, const LeaderAndIsr& state,
-                                 Predicate is_omitted) {
-  Replicas isr;
-  for (size_t i = 0; i < asked.isr.size(); ++i) {
-    const BrokerId id = asked.isr[i];
-    if (epoch_of_member(asked, i).value >= 0 || contains(state.isr, id) || !is_omitted(id))
-      isr.push_back(id);
-  }
-  return isr;
-}
-
-}  // namespace
 
 ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked,
                              const TopicPartition& tp, const Picture& picture) {
@@ -42,13 +22,7 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
   if (guard_on("H12 c") && request.broker == state.leader && asked.isr == state.isr &&
       asked.recovering == state.recovering)
     return ErrorCode::NONE;
-  if (asked.partition_epoch < state.partition_epoch) {
-    // The same holds if admitted_isr() has omitted a broker. After an error, a Kafka leader would
-    // wait for a LeaderAndIsr request that never comes.
-    const Replicas kept = without_unnamed_joiners(asked, state, [](BrokerId) { return true; });
-    const bool is_retry = request.broker == state.leader && kept != asked.isr && kept == state.isr;
-    return is_retry ? ErrorCode::NONE : ErrorCode::INVALID_UPDATE_VERSION;
-  }
+  if (asked.partition_epoch < state.partition_epoch) return ErrorCode::INVALID_UPDATE_VERSION;
   // A recovering leader must be alone in the ISR, and only an election starts a recovery (H15).
   if (guard_on("H15 b") && (asked.recovering && (asked.isr.size() > 1 || !state.recovering)))
     return ErrorCode::INVALID_REQUEST;
@@ -70,7 +44,7 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
     if (!contains(partition.assignment.replicas, id) && !contains(state.isr, id))
       return ErrorCode::INVALID_REQUEST;
     if (std::count(asked.isr.begin(), asked.isr.end(), id) > 1) return ErrorCode::INVALID_REQUEST;
-    const BrokerEpoch epoch = epoch_of_member(asked, i);
+    const BrokerEpoch epoch = i < asked.isr_epochs.size() ? asked.isr_epochs[i] : BrokerEpoch();
     // The broker is not live, is shutting down, or has registered again since the leader saw it
     // fetch (H16, H17).
     if ((guard_on("H16 d") && !picture.is_eligible(id)) || is_unwanted_suspect(id) ||
@@ -80,14 +54,6 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
                                  : ErrorCode::OPERATION_NOT_ATTEMPTED;
   }
   return ErrorCode::NONE;
-}
-
-Replicas admitted_isr(const AlterIsr& asked, const TopicPartition& tp, const Picture& picture) {
-  const PartitionPicture& partition = *picture.partition(tp);
-  return without_unnamed_joiners(asked, *partition.state, [&](BrokerId id) {
-    const LiveBroker* broker = picture.broker(id);
-    return broker != nullptr && broker->epoch > partition.registered_before && guard_on("H17 h");
-  });
 }
 
 bool strands_leader(const AlterIsrRequest& request, ErrorCode error,

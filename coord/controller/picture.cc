@@ -126,15 +126,13 @@ void Picture::remove_topic(const std::string& name) {
     std::erase_if(partitions, [&](const TopicPartition& tp) { return tp.topic == name; });
 }
 
-void Picture::put_state(const TopicPartition& tp, std::optional<LeaderAndIsr> state,
-                        bool is_own_write) {
+void Picture::put_state(const TopicPartition& tp, std::optional<LeaderAndIsr> state) {
   auto topic = topics_.find(tp.topic);
   QUOKKA_CHECK(topic != topics_.end() && topic->second.partitions.contains(tp.partition), tp.str());
   PartitionPicture& partition = topic->second.partitions[tp.partition];
   // The ISR of the backup is unknown if Kafka has rewritten the znode, or somebody has deleted it.
   if (state && state->eligibility.is_restored && state->isr.empty())
     state->isr = partition.assignment.replicas;
-  if (is_own_write) partition.registered_before = newest_registration_;
   partition.state = std::move(state);
 }
 

@@ -19,9 +19,6 @@ namespace quokka {
 struct PartitionPicture {
   Assignment assignment;
   std::optional<LeaderAndIsr> state;  // nullopt if it never had a leader and has no state znode
-  // Every broker whose epoch is at most this one registered before the current partition epoch
-  // began. It is -1 until this controller has written the state.
-  BrokerEpoch registered_before{};
 };
 
 struct TopicPicture {
@@ -85,7 +82,6 @@ class Picture {
   const std::set<TopicPartition>* offline_dirs(BrokerId id) const;
 
   void put_broker(LiveBroker broker) {
-    newest_registration_ = std::max(newest_registration_, broker.epoch);
     brokers_.insert_or_assign(broker.view.id, std::move(broker));
   }
   // Forgets a broker that has failed or stopped, including its shutting-down mark.
@@ -95,9 +91,8 @@ class Picture {
 
   void put_topic(const TopicAssignment& topic);
   void remove_topic(const std::string& name);
-  // The partition must be known. `is_own_write` means that this controller has just written it.
-  void put_state(const TopicPartition& tp, std::optional<LeaderAndIsr> state,
-                 bool is_own_write = false);
+  // The partition must be known.
+  void put_state(const TopicPartition& tp, std::optional<LeaderAndIsr> state);
   void put_assignment(const TopicPartition& tp, Assignment assignment);
   // The topic must be known.
   void mark_deleting(const std::string& topic) { deleting_.insert(topic); }
@@ -119,7 +114,6 @@ class Picture {
   bool is_dir_offline(BrokerId id, const TopicPartition& tp) const;
 
   std::map<BrokerId, LiveBroker> brokers_;
-  BrokerEpoch newest_registration_;
   std::set<BrokerId> shutting_down_, shut_down_;
   std::map<BrokerId, std::set<TopicPartition>>
       offline_dirs_;  // replicas whose broker is live but whose log directory failed
