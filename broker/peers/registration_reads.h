@@ -6,6 +6,8 @@
 #include <set>
 
 #include "coord/session/zookeeper_session.h"
+#include "protocol/base/function.h"
+#include "protocol/base/ids.h"
 
 namespace quokka {
 
