@@ -65,7 +65,12 @@ TEST_F(FullDiskTest, LeadersMoveAndThenOnlyProducersWait) {
   ASSERT_EQ(produce(1), 1u);
 
   ASSERT_NO_FATAL_FAILURE(raise_reserve(1));
-  ASSERT_EQ(produce(10), 10u);
+  // The new leader removes the follower only while it lacks a record, and it may hear of the full
+  // disk after the first records have been copied.
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] {
+    EXPECT_EQ(produce(10), 10u);
+    return !znodes.all_in_sync("t");
+  }));
   EXPECT_THAT(znodes.partition_state("t", 0)->isr,
               ::testing::UnorderedElementsAre(BrokerId(2), BrokerId(3)));
   EXPECT_TRUE(explains("on broker 1 is full, so replication to it is paused"));
