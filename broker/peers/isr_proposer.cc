@@ -133,7 +133,8 @@ void IsrProposer::check_joining() {
   });
 }
 
-// If the result is false, the proposal is rejected, repeated or looked up in ZooKeeper.
+// Returns true if the joining broker has not restarted since it caught up. Otherwise this function finishes the proposal itself: it has the
+// leader retry after a failed read, and rejects the proposal after a restart, unless an earlier attempt has already been written.
 bool IsrProposer::passes_check(const Item& item, const RegisteredEpochs& registrations, const ClusterView& view) {
   const IsrProposal& proposal = item.proposal;
   const std::optional<BrokerEpoch> registered = registrations.at(item.joining());

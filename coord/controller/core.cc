@@ -521,7 +521,8 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
       alter_answer_->error = answer.error;
     if (answer.error == ErrorCode::NONE && deferred_joins_.defer(request, asked, tp)) {
       answer.state = *partition->state;
-      // The leader adopts this state, and could add no follower if it were recovering again.
+      // The leader adopts the state in the response. If that said RECOVERING, Kafka would repeat
+      // it in its next proposal, which is invalid for an ISR of more than one member.
       answer.state.recovering = asked.recovering;
     } else if (answer.error == ErrorCode::NONE) {
       answer.state = *partition->state;
