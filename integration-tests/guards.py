@@ -58,7 +58,7 @@ UNIT = [
     ("H17 e", "broker/replica", "LeaderTest.H17*"),
     ("H17 f", "broker/peers", "ReplicaFetchersTest.TopicsWithoutId*"),
     ("H17 g", "broker/fetch", "FetchReaderTest.H17*"),
-    ("H17 h", "coord/controller", "DeferredJoinsTest.*"),
+    ("H17 h", "coord/controller", "ProposalFencesTest.*"),
     ("H18 a", "broker/replica", "LeaderTest.H18*"),
     ("H18 b", "broker/replica", "PartitionTest.H18*"),
     ("H18 c", "broker/replica", "PartitionTest.*:DurablePartitionTest.*"),

@@ -270,6 +270,7 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
   for (const auto& [tp, answer] : event.partitions) {
     if (picture_.partition(tp) == nullptr) continue;
     removed_replicas_.on_role_answered(event.broker, tp, answer.error);
+    fences_.on_role_answered(event.broker, tp);
     eligible_.on_log(tp.topic, answer.log);
     if (!retained_of(picture_.partition(tp)->assignment).empty())
       reassignments_.resume_if_complete(tp);
@@ -413,7 +414,7 @@ void ControllerCore::forget_topic(const std::string& name) {
   outbox_.forgotten(name, *topic);
   inquiries_.end_all_of(name);
   eligible_.forget_topic(name);
-  deferred_joins_.forget_topic(name);
+  fences_.forget_topic(name);
   full_disks_.forget_topic(name);
   maintenance_.store_reports().forget_topic(name);
   reassignments_.forget_topic(name);
@@ -502,47 +503,54 @@ void ControllerCore::propose_isr_changes(Effects& effects, const AlterIsrRequest
       answer.error = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
     if (answer.error == ErrorCode::NONE && picture_.is_unreadable(tp))
       answer.error = ErrorCode::UNKNOWN_SERVER_ERROR;
-    if (asked.leader_epoch_above.value >= 0) {
-      if (answer.error == ErrorCode::NONE)
-        answer.error = raise_leader_epoch(effects, request.broker, tp, asked);
-      alter_answer_->partitions.push_back(std::move(answer));
-      continue;
-    }
-    if (answer.error == ErrorCode::NONE)
-      answer.error = check_isr_proposal(request, asked, tp, picture_);
-    if (strands_leader(request, answer.error, partition)) {
-      answer.error = ErrorCode::FENCED_LEADER_EPOCH;
-      LeaderAndIsr state = *partition->state;
-      state.leader_epoch = state.leader_epoch.next();
-      propose(effects, {tp, Cause::marked, std::move(state)});
-    }
-    // Leaders that send version 0 retry only after an error of the whole request.
-    if (request.version == 0 && answer.error == ErrorCode::NOT_CONTROLLER)
-      alter_answer_->error = answer.error;
-    if (answer.error == ErrorCode::NONE && deferred_joins_.defer(request, asked, tp)) {
-      answer.state = *partition->state;
-      // The leader adopts the state in the response. If that said RECOVERING, Kafka would repeat
-      // it in its next proposal, which is invalid for an ISR of more than one member.
-      answer.state.recovering = asked.recovering;
-    } else if (answer.error == ErrorCode::NONE) {
-      answer.state = *partition->state;
-      LeaderAndIsr state = *partition->state;
-      if (!asked.is_withdrawal) {
-        state.isr = asked.isr;
-        state.recovering = asked.recovering;
-        state.eligibility = eligible_.after(tp, state, asked);
-      } else if (std::ranges::is_permutation(asked.isr, state.isr)) {
-        state.isr = asked.isr;  // A foreign successor recognizes a retry only by this order.
-      }
-      // A late copy of an earlier proposal must not undo the ones after it.
-      if ((asked.is_withdrawal || state != answer.state) &&
-          asked.partition_epoch == state.partition_epoch) {
-        propose(effects, {tp, Cause::alter_partition, std::move(state), false,
-                          alter_answer_->partitions.size()});
-      }
-    }
+    if (answer.error == ErrorCode::NONE && asked.leader_epoch_above.value >= 0)
+      answer.error = raise_leader_epoch(effects, request.broker, tp, asked);
+    else if (answer.error == ErrorCode::NONE)
+      propose_isr_change(effects, request, asked, answer);
     alter_answer_->partitions.push_back(std::move(answer));
   }
+}
+
+// The partition has a readable state, and `answer` becomes the next entry of alter_answer_.
+void ControllerCore::propose_isr_change(Effects& effects, const AlterIsrRequest& request,
+                                        const AlterIsr& asked, AlterIsrAnswer::Partition& answer) {
+  const TopicPartition tp{answer.topic, asked.partition};
+  LeaderAndIsr state = *picture_.partition(tp)->state;
+  bool must_write = false;
+  answer.error = check_isr_proposal(request, asked, tp, picture_);
+  if (fences_.fence(request, asked, tp, answer.error)) {
+    answer.error = ErrorCode::FENCED_LEADER_EPOCH;
+    state.leader_epoch = state.leader_epoch.next();
+    must_write = true;
+  } else if (answer.error == ErrorCode::NONE) {
+    answer.state = state;
+    if (!asked.is_withdrawal) {
+      state.isr = asked.isr;
+      state.recovering = asked.recovering;
+      state.eligibility = eligible_.after(tp, state, asked);
+    } else if (std::ranges::is_permutation(asked.isr, state.isr)) {
+      state.isr = asked.isr;  // A foreign successor recognizes a retry only by this order.
+    }
+    // A late copy of an earlier proposal must not undo the ones after it.
+    must_write = (asked.is_withdrawal || state != answer.state) &&
+                 asked.partition_epoch == state.partition_epoch;
+  }
+  if (must_write) {
+    propose(effects, {.tp = tp,
+                      .cause = Cause::alter_partition,
+                      .state = std::move(state),
+                      .answer = alter_answer_->partitions.size(),
+                      .is_version_0 = request.version == 0});
+  }
+  // Leaders that send version 0 retry only after an error of the whole request.
+  if (request.version != 0) return;
+  if (answer.error == ErrorCode::NOT_CONTROLLER) alter_answer_->error = answer.error;
+  if (answer.error == ErrorCode::FENCED_LEADER_EPOCH && fences_.fail_request(tp))
+    repeat_alter_partition();
+}
+
+void ControllerCore::repeat_alter_partition() {
+  if (alter_answer_->error == ErrorCode::NONE) alter_answer_->error = ErrorCode::REQUEST_TIMED_OUT;
 }
 
 Effects ControllerCore::on(const PostponedMetadataDue&) {

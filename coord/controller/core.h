@@ -20,7 +20,7 @@
 // - Maintenance keeps leaderships away from suspects, from the brokers that an operator has named,
 //   from the replicas that FullDisks lists, and from those that cannot use the object store.
 // - SuspectedReplicas takes suspects out of ISRs.
-// - DeferredJoins makes a leader that names no broker epochs propose a follower twice.
+// - ProposalFences invalidates the ISR proposals of Kafka and earlier releases.
 //
 // Only one thread at a time may call it.
 #pragma once
@@ -31,7 +31,6 @@
 #include <string>
 #include <vector>
 
-#include "coord/controller/deferred_joins.h"
 #include "coord/controller/effects.h"
 #include "coord/controller/eligible_replicas.h"
 #include "coord/controller/events.h"
@@ -40,6 +39,7 @@
 #include "coord/controller/ongoing_reassignments.h"
 #include "coord/controller/outbox.h"
 #include "coord/controller/picture.h"
+#include "coord/controller/proposal_fences.h"
 #include "coord/controller/removed_replicas.h"
 #include "coord/controller/requested_elections.h"
 #include "coord/controller/suspected_replicas.h"
@@ -115,6 +115,7 @@ class ControllerCore {
     bool is_new = false;                // the partition's first state
     std::optional<size_t> answer = {};  // for alter_partition: the index in alter_answer_
     ElectionType election = ElectionType::preferred;  // for Cause::election
+    bool is_version_0 = false;                        // for alter_partition
   };
 
   Effects on(const ControllerElected& event);
@@ -194,6 +195,10 @@ class ControllerCore {
   void forget_topic(const std::string& name);
   void request_deletions(const std::set<std::string>& names);
   void propose_isr_changes(Effects& effects, const AlterIsrRequest& request);
+  void propose_isr_change(Effects& effects, const AlterIsrRequest& request, const AlterIsr& asked,
+                          AlterIsrAnswer::Partition& answer);
+  // Makes the leader send the proposals of the current request again.
+  void repeat_alter_partition();
   ErrorCode raise_leader_epoch(Effects& effects, BrokerId leader, const TopicPartition& tp,
                                const AlterIsr& asked);
 
@@ -206,7 +211,7 @@ class ControllerCore {
   LogInquiries inquiries_{picture_, outbox_};
   EligibleReplicas eligible_{picture_, inquiries_, config_.min_insync_replicas};
   SuspectedReplicas suspected_{picture_, eligible_, config_.id};
-  DeferredJoins deferred_joins_{picture_};
+  ProposalFences fences_{picture_};
   RemovedReplicas removed_replicas_{picture_, outbox_};
   TopicDeletions deletions_{picture_, outbox_, removed_replicas_};
   OngoingReassignments reassignments_{picture_, outbox_, removed_replicas_, inquiries_, eligible_};

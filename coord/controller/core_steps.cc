@@ -392,6 +392,7 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
   const PartitionPicture* partition = picture_.partition(proposal.tp);
   const BrokerId leader_before = partition->state ? partition->state->leader : kNoLeader;
   const Replicas isr_before = partition->state ? partition->state->isr : Replicas();
+  const bool keeps_epoch = partition->state && partition->state->leader_epoch == state.leader_epoch;
   if (proposal.cause == Cause::alter_partition)
     alter_answer_->partitions[*proposal.answer].state = state;
   const bool is_election = state.leader.value >= 0 && state.leader != leader_before;
@@ -406,8 +407,8 @@ void ControllerCore::on_state_written(const Proposal& proposal) {
     return mark(proposal.tp);  // its replicas may be removed now
   if (proposal.cause == Cause::reassignment) return reassignments_.on_state_written(proposal.tp);
   if (proposal.cause == Cause::election) elections_.on_written(proposal.tp, proposal.state.leader);
-  // The leader that proposed an ISR change needs no LeaderAndIsr.
-  if (proposal.cause != Cause::alter_partition)
+  // The leader that proposed an ISR change needs no LeaderAndIsr, unless it was fenced.
+  if (proposal.cause != Cause::alter_partition || !keeps_epoch)
     outbox_.tell_replicas(
         proposal.tp, proposal.is_new ? partition->assignment.replicas : Replicas(), leader_before);
   // An AlterPartition that adds only suspects causes no shrink, unless they replace a worse member.
@@ -472,6 +473,7 @@ void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutco
                       stored->isr == proposal.state.isr));
       alter_answer_->partitions[*proposal.answer].error =
           is_retriable ? ErrorCode::REQUEST_TIMED_OUT : ErrorCode::INVALID_UPDATE_VERSION;
+      if (is_retriable && proposal.is_version_0) repeat_alter_partition();
       break;
     }
   }

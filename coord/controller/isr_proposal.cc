@@ -56,11 +56,4 @@ ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& ask
   return ErrorCode::NONE;
 }
 
-bool strands_leader(const AlterIsrRequest& request, ErrorCode error,
-                    const PartitionPicture* partition) {
-  const bool is_rejected =
-      error == ErrorCode::OPERATION_NOT_ATTEMPTED || error == ErrorCode::INVALID_REQUEST;
-  return request.version == 0 && is_rejected && partition->state->leader == request.broker;
-}
-
 }  // namespace quokka

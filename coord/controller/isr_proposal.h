@@ -12,10 +12,4 @@ namespace quokka {
 ErrorCode check_isr_proposal(const AlterIsrRequest& request, const AlterIsr& asked,
                              const TopicPartition& tp, const Picture& picture);
 
-// Kafka 2.8 and 3.0, which send version 0, neither retry nor drop a proposal that is rejected with
-// such an error. The proposed replica then holds back the high watermark, and the ISR never changes
-// again, until the leader gets a higher leader epoch. `partition` may be null.
-bool strands_leader(const AlterIsrRequest& request, ErrorCode error,
-                    const PartitionPicture* partition);
-
 }  // namespace quokka

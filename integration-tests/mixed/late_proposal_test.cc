@@ -1,9 +1,9 @@
-// A proxy delays the AlterPartition request of a leader while one of leader and controller runs
-// Kafka.
+// A proxy delays the AlterPartition request of a leader, or its response, in a mixed cluster.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "integration-tests/clients/cluster_znodes.h"
@@ -15,7 +15,7 @@
 namespace quokka::late_proposal_test {
 namespace {
 
-constexpr int kController = 1, kLeader = 2, kFollower = 3;
+constexpr int kController = 1, kLeader = 2, kFollower = 3, kSpare = 4;
 
 // Topic "t" has one partition on the leader and the follower. The proxy is in front of the
 // controller.
@@ -24,7 +24,8 @@ class MixedLateProposalTest : public ::testing::Test {
   void SetUp() override {
     if (tree_ == nullptr) GTEST_SKIP() << "QUOKKA_KAFKA_TREE is not set. Run make mixed-test.";
   }
-  void start_cluster(int kafka_broker, const BrokerKeys& common) {
+  void start_cluster(const std::set<int>& kafka_brokers, const BrokerKeys& common,
+                     const std::string& tree_suffix = "") {
     const int proxy_port = free_port();
     const auto keys_of = [this, proxy_port, common](int id, int port) {
       BrokerKeys keys = common;
@@ -33,11 +34,12 @@ class MixedLateProposalTest : public ::testing::Test {
       keys["advertised.listeners"] = "PLAINTEXT://127.0.0.1:" + std::to_string(proxy_port);
       return keys;
     };
-    cluster_ = std::make_unique<LocalCluster>(ClusterOptions{.session_timeout_ms = 18000,
+    cluster_ = std::make_unique<LocalCluster>(ClusterOptions{.brokers = kSpare,
+                                                             .session_timeout_ms = 18000,
                                                              .start_brokers = false,
                                                              .keys_of = keys_of,
-                                                             .kafka_brokers = {kafka_broker},
-                                                             .kafka_tree = tree_});
+                                                             .kafka_brokers = kafka_brokers,
+                                                             .kafka_tree = tree_ + tree_suffix});
     znodes_ = std::make_unique<ClusterZnodes>(cluster_->zookeeper_connect());
     for (const int id : {kController, kLeader, kFollower}) {
       cluster_->start_broker(id);
@@ -53,6 +55,30 @@ class MixedLateProposalTest : public ::testing::Test {
     KafkaProducer producer(cluster_->address(kLeader), {});
     for (size_t i = 0; i < kRecords; ++i) producer.send("t", 0, "record");
     producer.flush_all_delivered();
+  }
+  void start_spare() {
+    cluster_->start_broker(kSpare);
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return cluster_->is_ready(kSpare); }));
+  }
+  // The follower must be stopped. The other brokers are paused, so that they cannot win.
+  void move_controller(int from, int to) {
+    for (const int id : {from, kLeader}) cluster_->broker(id).pause();
+    znodes_->remove("/controller");
+    const bool has_won = eventually(client_timeout_ms, [&] { return znodes_->controller() == to; });
+    for (const int id : {from, kLeader}) cluster_->broker(id).resume();
+    ASSERT_TRUE(has_won);
+  }
+  void wait_for_retry() {
+    ASSERT_TRUE(eventually(2 * client_timeout_ms, [&] { return proxy_->was_given_up(); }));
+  }
+  void expect_follower_to_join_despite_delays(int delay_ms) {
+    cluster_->stop_broker(kFollower);
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return !is_in_sync(); }));
+    proxy_->behave({.delay_ms_min = delay_ms, .delay_ms_max = delay_ms});
+    cluster_->start_broker(kFollower);
+    EXPECT_TRUE(eventually(client_timeout_ms, [&] { return is_in_sync(); }))
+        << cluster_->explanation();
+    proxy_->behave({});
   }
   // The follower is stopped afterwards.
   void hold_proposal_of_follower() {
@@ -88,17 +114,36 @@ class MixedLateProposalTest : public ::testing::Test {
 };
 
 TEST_F(MixedLateProposalTest, AWithdrawnProposalAddsNobodyToAnIsrOfOne) {
-  ASSERT_NO_FATAL_FAILURE(start_cluster(kController, {{"request.timeout.ms", "6000"}}));
+  ASSERT_NO_FATAL_FAILURE(start_cluster({kController}, {{"request.timeout.ms", "6000"}}));
   ASSERT_NO_FATAL_FAILURE(hold_proposal_of_follower());
   produce();
   expect_follower_to_join_only_after_a_fetch();
 }
 
 TEST_F(MixedLateProposalTest, AKafkaLeaderAddsNoRestartedFollower) {
-  ASSERT_NO_FATAL_FAILURE(start_cluster(kLeader, {}));
+  ASSERT_NO_FATAL_FAILURE(start_cluster({kLeader}, {}));
   produce();
   ASSERT_NO_FATAL_FAILURE(hold_proposal_of_follower());
   expect_follower_to_join_only_after_a_fetch();
+}
+
+// The retry follows after controller.socket.timeout.ms, and goes to the controller in between.
+TEST_F(MixedLateProposalTest, AKafkaControllerThatReturnsRejectsTheFirstCopy) {
+  ASSERT_NO_FATAL_FAILURE(start_cluster({kController, kLeader}, {}));
+  ASSERT_NO_FATAL_FAILURE(start_spare());
+  ASSERT_NO_FATAL_FAILURE(hold_proposal_of_follower());
+  ASSERT_NO_FATAL_FAILURE(move_controller(kController, kSpare));
+  ASSERT_NO_FATAL_FAILURE(wait_for_retry());
+  produce();
+  ASSERT_NO_FATAL_FAILURE(move_controller(kSpare, kController));
+  expect_follower_to_join_only_after_a_fetch();
+}
+
+TEST_F(MixedLateProposalTest, AKafka28LeaderSurvivesALeaderAndIsrThatOvertakesTheResponse) {
+  ASSERT_NO_FATAL_FAILURE(
+      start_cluster({kLeader}, {{"inter.broker.protocol.version", "2.8"}}, "-2.8.2"));
+  produce();
+  expect_follower_to_join_despite_delays(2000);
 }
 
 }  // namespace
