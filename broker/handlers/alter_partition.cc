@@ -93,6 +93,7 @@ void handle(CallPtr call, Decoded<AlterPartitionRequest> decoded, ControllerRunn
   request.broker = decoded.request.broker_id;
   request.broker_epoch = decoded.request.broker_epoch;
   request.version = call->version();
+  request.connected_at = connected_at;
   for (const auto& topic : decoded.request.topics) {
     const std::string name = names.inward(topic.topic_name);
     for (const auto& partition : topic.partitions) request.partitions.push_back(proposal_of(topic, partition, call->version(), name));

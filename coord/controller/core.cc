@@ -270,7 +270,6 @@ Effects ControllerCore::on(const LeaderAndIsrAnswered& event) {
   for (const auto& [tp, answer] : event.partitions) {
     if (picture_.partition(tp) == nullptr) continue;
     removed_replicas_.on_role_answered(event.broker, tp, answer.error);
-    fences_.on_role_answered(event.broker, tp);
     eligible_.on_log(tp.topic, answer.log);
     if (!retained_of(picture_.partition(tp)->assignment).empty())
       reassignments_.resume_if_complete(tp);
@@ -543,14 +542,8 @@ void ControllerCore::propose_isr_change(Effects& effects, const AlterIsrRequest&
                       .is_version_0 = request.version == 0});
   }
   // Leaders that send version 0 retry only after an error of the whole request.
-  if (request.version != 0) return;
-  if (answer.error == ErrorCode::NOT_CONTROLLER) alter_answer_->error = answer.error;
-  if (answer.error == ErrorCode::FENCED_LEADER_EPOCH && fences_.fail_request(tp))
-    repeat_alter_partition();
-}
-
-void ControllerCore::repeat_alter_partition() {
-  if (alter_answer_->error == ErrorCode::NONE) alter_answer_->error = ErrorCode::REQUEST_TIMED_OUT;
+  if (request.version == 0 && answer.error == ErrorCode::NOT_CONTROLLER)
+    alter_answer_->error = answer.error;
 }
 
 Effects ControllerCore::on(const PostponedMetadataDue&) {

@@ -197,8 +197,6 @@ class ControllerCore {
   void propose_isr_changes(Effects& effects, const AlterIsrRequest& request);
   void propose_isr_change(Effects& effects, const AlterIsrRequest& request, const AlterIsr& asked,
                           AlterIsrAnswer::Partition& answer);
-  // Makes the leader send the proposals of the current request again.
-  void repeat_alter_partition();
   ErrorCode raise_leader_epoch(Effects& effects, BrokerId leader, const TopicPartition& tp,
                                const AlterIsr& asked);
 

@@ -473,7 +473,9 @@ void ControllerCore::on_state_refused(const Proposal& proposal, const StateOutco
                       stored->isr == proposal.state.isr));
       alter_answer_->partitions[*proposal.answer].error =
           is_retriable ? ErrorCode::REQUEST_TIMED_OUT : ErrorCode::INVALID_UPDATE_VERSION;
-      if (is_retriable && proposal.is_version_0) repeat_alter_partition();
+      // Leaders that send version 0 retry only after an error of the whole request.
+      if (is_retriable && proposal.is_version_0 && alter_answer_->error == ErrorCode::NONE)
+        alter_answer_->error = ErrorCode::REQUEST_TIMED_OUT;
       break;
     }
   }

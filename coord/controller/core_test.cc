@@ -303,7 +303,7 @@ TEST(ControllerCore, ALeaderOfKafka2GetsANewEpochWithARejectedProposal) {
   cluster.registered.erase(BrokerId(3));
   cluster.brokers();
   const LeaderAndIsr before = cluster.at(0);
-  EXPECT_EQ(cluster.alter(1, cluster.ask(0, ids({1, 2, 3})), 0), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(cluster.alter(1, cluster.ask(0, ids({1, 2, 3})), 0), ErrorCode::FENCED_LEADER_EPOCH);
   EXPECT_EQ(cluster.at(0).leader_epoch, before.leader_epoch.next());
   EXPECT_EQ(cluster.at(0).isr, before.isr);
   EXPECT_EQ(cluster.at(0).leader, before.leader);

@@ -190,6 +190,7 @@ struct AlterIsrRequest {
   // The API version. Before version 2, an ineligible replica causes OPERATION_NOT_ATTEMPTED.
   int16_t version = 3;
   std::vector<AlterIsr> partitions;
+  MonoTime connected_at{};  // This identifies the connection on which the request has arrived.
 };
 
 // A leader proposes ISR changes (AlterPartition). The response is Effects::alter_answer.

@@ -10,7 +10,7 @@
 namespace quokka {
 
 // A new leader epoch invalidates every copy of a proposal, on any controller, and every earlier
-// fetch. Such a leader needs one in three cases:
+// fetch. A leader that runs Kafka or an earlier release needs one in three cases:
 //
 // - It proposes a follower without naming its broker epoch. The follower may have caught up before
 //   a restart that lost the end of its log, so it must fetch again in a later leader epoch.
@@ -27,27 +27,19 @@ class ProposalFences {
   // `error` is the result of check_isr_proposal().
   bool fence(const AlterIsrRequest& request, const AlterIsr& asked, const TopicPartition& tp,
              ErrorCode error);
-  // Returns true if the whole request must fail, although only this partition is fenced. Kafka 2.8
-  // takes a partition's response for that of its next proposal if LeaderAndIsr arrives first, and
-  // then never changes the ISR again. After a top-level error, it repeats what is still pending.
-  bool fail_request(const TopicPartition& tp);
-  // Called when the broker has responded to a LeaderAndIsr request that named the partition.
-  void on_role_answered(BrokerId broker, const TopicPartition& tp);
   void forget_topic(const std::string& name) { by_topic_.erase(name); }
 
  private:
   // The last leader epoch that was raised for a proposal. Its leader knows this controller, so no
   // proposal of that epoch has gone to an earlier one.
   struct Fence {
-    BrokerId leader;
     LeaderEpoch leader_epoch;
-    BrokerEpoch newest_registration;  // No broker up to this epoch has restarted since.
-    int request_failures_left = 0;
+    BrokerEpoch newest_registration;  // the highest broker epoch at that time
   };
 
-  Fence* find(const TopicPartition& tp);
+  const Fence* find(const TopicPartition& tp) const;
   bool needs_fence(const AlterIsrRequest& request, const AlterIsr& asked, const TopicPartition& tp,
-                   ErrorCode error);
+                   ErrorCode error) const;
 
   const Picture& picture_;
   std::map<std::string, std::map<PartitionIndex, Fence>> by_topic_;

@@ -42,9 +42,6 @@ class ProposalFencesTest : public ::testing::Test, protected CoreHarness {
   bool fails_as_a_whole(const AlterIsr& asked) {
     return response_to(asked, 0).error != ErrorCode::NONE;
   }
-  void respond_to_leader_and_isr(BrokerId id) {
-    handle(LeaderAndIsrAnswered{id, registered.at(id), {{tp_, ErrorCode::NONE}}});
-  }
 
   const Replicas two_{kOne, kTwo}, all_{kOne, kTwo, kThree};
   const TopicPartition tp_{"t", PartitionIndex(0)};
@@ -104,29 +101,6 @@ TEST_F(ProposalFencesTest, ALeaderOfThisReleaseKeepsItsEpochAfterARejection) {
   elect(ControllerEpoch(2));
   stop(kThree);
   EXPECT_EQ(send(proposal(all_)), ErrorCode::INELIGIBLE_REPLICA);
-}
-
-TEST_F(ProposalFencesTest, AVersion0RequestFailsUntilItsLeaderHasHandledLeaderAndIsr) {
-  restart(kThree);
-  const AlterIsr asked = proposal(all_);
-  EXPECT_TRUE(fails_as_a_whole(asked));
-  respond_to_leader_and_isr(kTwo);
-  EXPECT_TRUE(fails_as_a_whole(asked));
-  EXPECT_TRUE(fails_as_a_whole(asked));
-  respond_to_leader_and_isr(kOne);
-  EXPECT_TRUE(fails_as_a_whole(asked)) << "this request may be older than that response";
-  EXPECT_FALSE(fails_as_a_whole(asked));
-  EXPECT_EQ(response_to(asked, 0).partitions.at(0).error, kFenced);
-  EXPECT_FALSE(fails_as_a_whole(proposal(all_)));
-  EXPECT_EQ(state().isr, all_);
-}
-
-TEST_F(ProposalFencesTest, ALostLeaderAndIsrDoesNotFailRequestsForever) {
-  restart(kThree);
-  const AlterIsr asked = proposal(all_);
-  int failures = 0;
-  while (failures < 1000 && fails_as_a_whole(asked)) ++failures;
-  EXPECT_EQ(failures, 100);
 }
 
 TEST_F(ProposalFencesTest, ALeaderRetriesIfItsNewEpochCouldNotBeWritten) {

@@ -27,6 +27,11 @@ void PropagationWaits::on_response(BrokerId from) {
   if (!waits_.empty()) end_finished_waits();
 }
 
+bool PropagationWaits::has_pending_requests(BrokerId to) const {
+  const auto queue = queues_.find(to);
+  return queue != queues_.end() && !queue->second.requests.empty();
+}
+
 void PropagationWaits::set_suspicions(const Suspicions& suspicions) {
   unreachable_.clear();
   for (const auto& [id, suspect] : suspicions.suspects)

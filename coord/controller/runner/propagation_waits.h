@@ -31,6 +31,7 @@ class PropagationWaits {
   void set_brokers(const std::vector<PeerAddress>& brokers);
   void on_request(BrokerId to);
   void on_response(BrokerId from);
+  bool has_pending_requests(BrokerId to) const;
   // Unreachable suspects are not awaited.
   void set_suspicions(const Suspicions& suspicions);
 

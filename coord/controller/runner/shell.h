@@ -12,6 +12,7 @@
 #include "coord/controller/runner/alter_partition_queue.h"
 #include "coord/controller/runner/cluster_reader.h"
 #include "coord/controller/core.h"
+#include "coord/controller/runner/fenced_responses.h"
 #include "coord/controller/runner/fenced_writes.h"
 #include "coord/controller/runner.h"
 #include "coord/controller/runner/log_prober.h"
@@ -270,6 +271,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   Scope audits_{ports_.loop};
   TopicWaits waits_;
   PropagationWaits propagation_;
+  FencedResponses fenced_responses_;
   StateChangeLog state_changes_{ports_.loop};
 };
 

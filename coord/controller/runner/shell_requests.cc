@@ -66,9 +66,14 @@ void ControllerRunner::Shell::alter_partition(AlterIsrRequest request, Function<
         if (alter_partitions_.empty()) return event_over();  // an earlier event has merged the request
         const auto batch = std::make_shared<AlterPartitionQueue::Batch>(alter_partitions_.take(core_->picture()));
         refuse_current_ = [batch] { batch->respond({ErrorCode::NOT_CONTROLLER, {}}); };
-        answer_current_ = [batch](Effects& effects) {
-          if (effects.alter_answer) batch->respond(*effects.alter_answer);
-          return effects.alter_answer.has_value();
+        answer_current_ = [this, batch](Effects& effects) {
+          if (!effects.alter_answer) return false;
+          const AlterIsrRequest& asked = batch->event().request;
+          const LiveBroker* leader = core_->picture().broker(asked.broker);
+          if (leader != nullptr && fenced_responses_.withhold(asked, *leader, *effects.alter_answer, propagation_.has_pending_requests(asked.broker)))
+            effects.alter_answer->error = ErrorCode::REQUEST_TIMED_OUT;
+          batch->respond(*effects.alter_answer);
+          return true;
         };
         perform(decide(batch->event()));
       },
