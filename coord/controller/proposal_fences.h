@@ -14,8 +14,9 @@ namespace quokka {
 //
 // - It proposes a follower without naming its broker epoch. The follower may have caught up before
 //   a restart that lost the end of its log, so it must fetch again in a later leader epoch.
-// - Its proposal is rejected. It then commits records without the follower, while a delayed copy
-//   may be on its way to a foreign broker that becomes the controller again.
+// - Its proposal has an ineligible replica, and the leader epoch did not begin with a fence. After
+//   the rejection it commits records without that replica, while a delayed copy may be on its way
+//   to a foreign broker that becomes the controller again.
 // - It runs Kafka 2.8 or 3.0, which neither retry nor drop a rejected proposal.
 //
 // ControllerCore owns this object, and calls it on its own thread.

@@ -13,8 +13,9 @@ constexpr int kRepeatsMax = 100;
 
 bool FencedResponses::withhold(const AlterIsrRequest& request, const LiveBroker& leader,
                                const AlterIsrAnswer& response, bool has_pending_requests) {
-  if (request.version != 0 || leader.has_eligibility || response.error != ErrorCode::NONE)
-    return false;
+  // Only Kafka and releases before 0.4.0 register without this capability.
+  const bool may_be_kafka = !leader.has_eligibility;
+  if (request.version != 0 || !may_be_kafka || response.error != ErrorCode::NONE) return false;
   Proposals fenced;
   for (size_t i = 0; i < response.partitions.size(); ++i) {
     const AlterIsr& asked = request.partitions.at(i);

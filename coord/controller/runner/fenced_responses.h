@@ -16,8 +16,9 @@ namespace quokka {
 // request from what is pending. Kafka 3.0 sends the same version, but keeps the old proposal until
 // it gets the partition's error.
 //
-// The error of a partition is therefore delivered only if the leader has built its request after
-// handling LeaderAndIsr. ControllerRunner owns this object and calls it on the controller's loop.
+// The error of a partition is therefore withheld until the leader has built its request after
+// handling LeaderAndIsr, or has repeated it 100 times. ControllerRunner owns this object and calls
+// it on the controller's loop.
 class FencedResponses {
  public:
   // Returns true if the request must fail as a whole instead of getting `response`.
@@ -28,11 +29,13 @@ class FencedResponses {
  private:
   using Proposals = std::set<std::pair<TopicPartition, LeaderEpoch>>;
   struct Withheld {
-    MonoTime
-        connected_at;  // On a new connection, Kafka resends a request without building it anew.
+    // This identifies the connection. On a new one, Kafka resends a request unchanged.
+    MonoTime connected_at;
     Proposals proposals;
     int repeats = 0;
-    bool has_handled_roles = false;  // It was so before the last top-level error.
+    // The leader had responded to all control requests when the last request failed, so it builds
+    // the next request from the state after LeaderAndIsr.
+    bool has_handled_roles = false;
   };
 
   std::map<BrokerId, Withheld> by_leader_;
