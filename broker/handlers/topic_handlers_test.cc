@@ -426,7 +426,7 @@ TEST_F(TopicHandlersTest, H17TheControllerComparesTheEpochInTheTagOfAnEarlyVersi
   const BrokerId follower = state.isr.at(1);
   const auto propose = [&](const std::vector<BrokerId>& isr, const std::vector<BrokerEpoch>& epochs) {
     std::vector<AlterPartitionRequest::TopicData::PartitionData> partitions(1);
-    partitions[0].leader_epoch = state.leader_epoch;
+    partitions[0].leader_epoch = cluster_.state("a", 0).leader_epoch;
     partitions[0].partition_epoch = PartitionEpoch(cluster_.state_version("a", 0));
     partitions[0].new_isr = isr;
     partitions[0].isr_epochs = epochs;
@@ -441,7 +441,9 @@ TEST_F(TopicHandlersTest, H17TheControllerComparesTheEpochInTheTagOfAnEarlyVersi
   };
   ASSERT_EQ(propose({state.leader}, {}), ErrorCode::NONE);
   const BrokerEpoch current = cluster_.epoch(follower.value);
-  EXPECT_EQ(propose(state.isr, {BrokerEpoch(), BrokerEpoch(current.value - 1)}), ErrorCode::OPERATION_NOT_ATTEMPTED);
+  // These brokers register as an earlier release, so the first rejection raises the leader epoch.
+  for (const ErrorCode error : {ErrorCode::FENCED_LEADER_EPOCH, ErrorCode::OPERATION_NOT_ATTEMPTED})
+    EXPECT_EQ(propose(state.isr, {BrokerEpoch(), BrokerEpoch(current.value - 1)}), error);
   EXPECT_EQ(propose(state.isr, {BrokerEpoch(), current}), ErrorCode::NONE);
 }
 
