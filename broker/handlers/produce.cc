@@ -4,7 +4,7 @@
 // The batches of all requests that arrived together on that loop are appended with one write for each partition (AppendQueue).
 // With acks 0 nothing is answered (a failed partition closes the connection, the
 // only sign a client gets), with acks 1 the answer follows at once (but see AckHold), with acks -1 when every partition is committed or the time-out has passed. What
-// was appended and not committed (in time) is answered with its offset beside the error. Throttle times are 0.
+// was appended and not committed (in time) is answered with its offset beside the error.
 //
 // Versions: 3 transactional id and magic 2 only, 7 zstd, 8 record errors, 9 flexible, 10 current leader in the answer to a wrong leader, 11
 // TRANSACTION_ABORTABLE.
@@ -35,6 +35,7 @@
 #include "broker/request/producer_connections.h"
 #include "broker/request/scratch_pool.h"
 #include "broker/txn/transaction_verifier.h"
+#include "coord/remote/tiering_status.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/topic_name.h"
@@ -54,6 +55,7 @@ struct Parts {
   TransactionVerifier& verifier;
   ProducerConnections& connections;
   const HeavyWork& heavy;
+  const TieringStatus& tiering;
   const Access access;
 };
 
@@ -93,6 +95,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
     std::vector<RecordError> record_errors;
     bool is_waiting = false;
     bool may_be_stored = false;
+    bool is_tiered = false;
     bool was_not_leader = false;  // when the verification should have begun
     bool is_abandoned = false;  // rejected while its batch was still in the AppendQueue
     std::optional<ErrorCode> committed{};  // it may be reported before the append is
@@ -527,6 +530,7 @@ void Produce::enqueue(Permitted permitted) {
   else if (acks == kAcksAll)
     terms.give_up = loop_.now() + Duration::millis(std::max(0, request().timeout_ms));
   outcome.permitted_at = permit.log_start;
+  outcome.is_tiered = permit.config->remote_storage_enable;
   if (first && first->has_producer_id()) outcome.guard.sender = sender_of(*call_);
   ++appending_;
   Partition::Append append{std::move(batch), permit.leader_epoch, AppendOrigin::CLIENT, std::move(committed), terms, outcome.guard};
@@ -548,6 +552,8 @@ void Produce::on_appended(size_t index, const Partition::Append& append, Duratio
     outcome.log_start = appended->result.log_start;
     const BatchToAppend& batch = append.batch;
     parts_.traffic.on_produced(outcome.topic, batch.bytes().size(), static_cast<size_t>(std::max(0, batch.view().records_count())));
+    if (outcome.is_tiered)
+      call_->throttle(parts_.tiering.charge_append({std::string(outcome.topic), outcome.partition}, std::ssize(batch.bytes()), loop_.now()));
     outcome.is_waiting = appended->waits && !outcome.committed;
     if (outcome.is_waiting) ++waiting_;
     if (appended->waits) outcome.error = outcome.committed.value_or(ErrorCode::REQUEST_TIMED_OUT);  // unless it is committed in time
@@ -646,8 +652,9 @@ void Produce::send(ProduceResponse& response) {
 }
 
 void handle(CallPtr call, Decoded<ProduceRequest> decoded, ReplicaTable& replicas, ViewHolder& view, Traffic& traffic, ScratchPool& scratches,
-            TransactionVerifier& verifier, ProducerConnections& connections, const HeavyWork& heavy, Access& access) {
-  const Parts parts{replicas, view, traffic, scratches, verifier, connections, heavy, std::move(access)};
+            TransactionVerifier& verifier, ProducerConnections& connections, const HeavyWork& heavy, const TieringStatus& tiering,
+            Access& access) {
+  const Parts parts{replicas, view, traffic, scratches, verifier, connections, heavy, tiering, std::move(access)};
   std::make_shared<Produce>(parts, std::move(call), std::move(decoded))->run();
 }
 

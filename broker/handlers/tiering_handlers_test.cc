@@ -3,6 +3,7 @@
 
 #include "broker/control/tiered_topics.h"
 #include "broker/handlers/testing/broker_for_test.h"
+#include "broker/handlers/testing/one_batch_request.h"
 #include "coord/remote/layout.h"
 #include "coord/znodes/broker.h"
 #include "protocol/messages/alter_configs.h"
@@ -22,6 +23,10 @@ struct GivenTiering final : TieringStatus {
   StoreStatus store() const override { return of_store; }
   std::optional<PartitionTiering> find(const TopicPartition&) const override { return of_replica; }
   std::vector<PartitionTiering> partitions() const override { return {of_replica}; }
+  Duration charge_append(const TopicPartition& /*partition*/, int64_t bytes,
+                         MonoTime /*now*/) const override {
+    return Duration::millis(bytes);
+  }
 
   StoreStatus of_store;
   PartitionTiering of_replica;
@@ -99,6 +104,16 @@ class TieringHandlersTest : public testing::Test {
                          {"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
                          {"allow.everyone.if.no.acl.found", "true"}}};
 };
+
+TEST_F(TieringHandlersTest, OnlyAppendsToTieredPartitionsAreThrottledForTheUploads) {
+  const OneBatchRequest sent("t", 1);
+  const auto throttle_ms = [&] {
+    return broker_.ask<ProduceResponse>(handle_produce, sent.request, 9)->response.throttle_time_ms;
+  };
+  EXPECT_EQ(throttle_ms(), 0);
+  tier_replica();
+  EXPECT_EQ(throttle_ms(), std::ssize(OneBatchRequest::one_record()));
+}
 
 TEST_F(TieringHandlersTest, EnablingNeedsAllBrokersAndAConfiguredStore) {
   znodes::Broker plain, tiered;

@@ -44,6 +44,20 @@ void TierScheduler::poll() {
       start_upkeep(slot);
     }
   }
+  update_throttle();
+}
+
+void TierScheduler::update_throttle() {
+  const MonoTime now = context_.loop.now();
+  if (now < throttle_due_) return;
+  throttle_due_ = now + DirectorySpace::kProbeInterval;
+  throttle_.update(monitor_.is_usable() ? partitions() : std::vector<PartitionTiering>());
+}
+
+PartitionTiering TierScheduler::status_of(const Slot& slot) const {
+  PartitionTiering status = slot.tiered->status();
+  status.produce_quota = throttle_.quota_of(status.partition);
+  return status;
 }
 
 void TierScheduler::start_upkeep(const SlotPtr& slot) {
@@ -174,13 +188,13 @@ TieredPartitionPtr TierScheduler::tiered(const Partition& partition) const {
 std::optional<PartitionTiering> TierScheduler::find(const TopicPartition& partition) const {
   const SlotPtr slot = slot_of(partition);
   if (!slot || is_obsolete(*slot)) return std::nullopt;
-  return slot->tiered->status();
+  return status_of(*slot);
 }
 
 std::vector<PartitionTiering> TierScheduler::partitions() const {
   std::vector<PartitionTiering> all;
   for (const SlotPtr& slot : all_slots())
-    if (!is_obsolete(*slot)) all.push_back(slot->tiered->status());
+    if (!is_obsolete(*slot)) all.push_back(status_of(*slot));
   return all;
 }
 

@@ -9,6 +9,7 @@
 #include "broker/remote/byte_budget.h"
 #include "broker/remote/store_monitor.h"
 #include "broker/remote/tiered_partition.h"
+#include "broker/remote/upload_throttle.h"
 #include "broker/replica/replica_table.h"
 #include "broker/subsystem/ports.h"
 
@@ -46,6 +47,10 @@ class TierScheduler final : public TieringStatus {
   std::optional<PartitionTiering> find(const TopicPartition& partition) const override;
   std::vector<PartitionTiering> partitions() const override;
   std::optional<Error> topic_deletion_error() const override;
+  Duration charge_append(const TopicPartition& partition, int64_t bytes,
+                         MonoTime now) const override {
+    return throttle_.charge(partition, bytes, now);
+  }
   void set_topic_deletion_error(std::optional<Error> error);
 
  private:
@@ -68,6 +73,8 @@ class TierScheduler final : public TieringStatus {
   SlotPtr slot_of(const TopicPartition& partition) const;
   std::vector<SlotPtr> all_slots() const;
   bool is_obsolete(const Slot& slot) const;
+  PartitionTiering status_of(const Slot& slot) const;
+  void update_throttle();
   void start_upkeep(const SlotPtr& slot);
   void start_transfers();
   // Returns false if the task has failed, or if the broker is stopping.
@@ -78,6 +85,8 @@ class TierScheduler final : public TieringStatus {
   ReplicaTable& replicas_;
   StoreMonitor& monitor_;
   ByteBudget copy_quota_;
+  UploadThrottle throttle_;
+  MonoTime throttle_due_;
   std::deque<SlotPtr> transfer_queue_;
   int tasks_ = 0, transfers_ = 0;  // that are running
   bool is_stopping_ = false;

@@ -76,6 +76,37 @@ TEST_F(TierSchedulerTest, UploadsCatchUpAfterAnOutage) {
   EXPECT_EQ(a.facts().local_start, Offset(40));
 }
 
+TEST_F(TierSchedulerTest, ProducersAreThrottledWhileWorkingUploadsCouldFillTheDisk) {
+  const auto throttle_time = [&] {
+    return scheduler.charge_append(kPartition, kBatchBytes, a.on.loop.now());
+  };
+  scheduler.set_copy_rate(kBatchBytes);
+  a.produce(200);
+  pass(2);
+  EXPECT_EQ(throttle_time(), Duration());
+
+  const DirectoryHealthPtr directory = a.on.partition()->log()->health();
+  DirectorySpace& space = directory->space();
+  constexpr int64_t kReserve = 1 << 20;
+  space.set_reserve(kReserve);
+  a.on.disk.set_free_bytes(directory->path(), kReserve + int64_t{30} * kBatchBytes);
+  space.measure(a.on.disk);
+  pass(2);
+  EXPECT_GT(throttle_time(), Duration());
+  EXPECT_EQ(scheduler.find(kPartition).value().produce_quota,
+            30 * kBatchBytes / UploadThrottle::kHorizonSeconds);
+
+  disturb("", "");
+  pass(10);
+  EXPECT_EQ(throttle_time(), Duration());
+  heal();
+  pass(10);
+  EXPECT_GT(throttle_time(), Duration());
+  scheduler.set_copy_rate(INT64_MAX);
+  pass(3);
+  EXPECT_EQ(throttle_time(), Duration());
+}
+
 TEST_F(TierSchedulerTest, PartitionsShareTheCopyQuotaAndAFailingOneDoesNotHoldThemUp) {
   scheduler.set_copy_rate(int64_t{4} * kBatchBytes);
   for (const int index : {1, 2}) a.lead(0, index);

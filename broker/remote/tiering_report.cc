@@ -80,6 +80,9 @@ PartitionTiering report_tiering(const TierContext& context, const Partition& par
     if (status.is_leader) status.set_aside = latest_set_aside(context, *manifest, facts);
   }
   if (!status.is_leader || !facts.config->remote_storage_enable) return status;
+  if (const SpaceStatus space = partition.log()->health()->space().status();
+      space.disk.total_bytes > 0)
+    status.room_bytes = std::max<int64_t>(0, space.disk.free_bytes - space.reserve_bytes);
   const SegmentList& segments = *facts.segments;
   const Offset from = std::max(status.remote_end, facts.log_start);
   for (size_t i = segment_holding(segments, from); i + 1 < segments.size(); ++i) {

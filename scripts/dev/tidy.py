@@ -62,7 +62,7 @@ INCLUDES = {
     "broker/subsystem": BROKER_REPLICA + ["broker/peers", "broker/security"],
     "broker/handlers": BROKER_REPLICA + ["broker/subsystem", "broker/fetch", "broker/topics", "broker/control", "broker/replica", "broker/peers", "broker/journal", "broker/group", "broker/txn", "broker/security", "broker/quota", "broker/queues/state", "broker/queues/groups", "broker/queues/delivery"],
     "broker/recovery": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/control"],
-    "broker/remote": BROKER_REPLICA + ["broker/recovery", "broker/subsystem", "broker/replica", "broker/peers", "broker/fetch"],
+    "broker/remote": BROKER_REPLICA + ["broker/recovery", "broker/subsystem", "broker/replica", "broker/peers", "broker/fetch", "broker/quota"],
     "broker/failover": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/control"],
     "broker/balance": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/quota"],
     "broker/link": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/group", "broker/topics", "broker/security"],

@@ -22,6 +22,7 @@ std::string backlog_text(int64_t segments, int64_t bytes) {
 
 // Even a healthy leader finds a closed segment only at its next task.
 bool is_late(const TieringFacts& facts, const PartitionTiering& partition) {
+  if (partition.produce_quota) return true;
   return partition.lag_time > Duration::seconds(60) &&
          partition.lag_time.us / 10 > facts.task_interval.us;
 }
@@ -177,6 +178,13 @@ std::optional<Problem> upload_blocker(const TieringFacts& facts, const Partition
       fmt::format("Uploads are behind by {} and {}.", backlog, duration_text(partition.lag_time)),
       "Check remote.log.manager.copy.max.bytes.per.second, "
       "remote.log.manager.copier.thread.pool.size and the throughput of the store."};
+  if (partition.produce_quota) {
+    problem.cause += fmt::format(
+        " To keep {} from filling up, broker {} throttles the producers of its partitions that "
+        "are behind to {} a second in total.",
+        partition.log_directory, facts.broker.value, size_text(*partition.produce_quota));
+    problem.advice += " More free disk space raises the limit.";
+  }
   if (partition.waits_for_transaction) {
     problem.cause += " The oldest segment has records of an open transaction.";
     problem.advice =

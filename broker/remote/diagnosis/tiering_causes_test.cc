@@ -85,6 +85,12 @@ TEST_F(TieringCausesTest, NamesTheBlockerOfUploads) {
   EXPECT_THAT(found(), ElementsAre(HasSubstr("error remote-manifest-awaited")));
 }
 
+TEST_F(TieringCausesTest, AThrottleIsReportedAtOnce) {
+  orders_.produce_quota = 50 << 20;
+  EXPECT_THAT(found(), ElementsAre(AllOf(HasSubstr("warning remote-uploads-behind"),
+                                         HasSubstr("to 50 MiB a second"))));
+}
+
 TEST_F(TieringCausesTest, NamesFailingReadsAndBrokersWithoutTiering) {
   orders_.read_error = invalid_config("the object is missing");
   facts_.obstacles = {"broker 3 runs Apache Kafka"};
