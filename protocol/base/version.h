@@ -7,7 +7,7 @@
 namespace quokka {
 
 // A semantic version. The Makefile reads this line to name the packages.
-inline constexpr const char* kVersion = "0.4.0";
+inline constexpr const char* kVersion = "0.5.0";
 
 // The abbreviated commit, or "unknown" outside a git clone. The Makefile generates its definition,
 // so that a new commit recompiles nothing else.
