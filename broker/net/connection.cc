@@ -102,7 +102,8 @@ void Connection::check_deadlines(MonoTime now) {
   }
   if (!is_client_known() && now - accepted_at_ > settings.authentication_max) return close("the client did not authenticate in time");
   if (peer_->is_screened && now - accepted_at_ > settings.screening_max) return close("it was accepted beyond a limit, and is not a broker's");
-  if (is_muted_ && order_.size() == 0 && writer_.empty() && transport_->peer_has_closed()) return close("the client left while it was throttled");
+  if (is_muted_ && !has_sent_acks_0_ && order_.size() == 0 && writer_.empty() && transport_->peer_has_closed())
+    return close("the client left while it was throttled");
   if (size_filled_ > 0) {
     // The peer's time does not run while this connection does not read.
     if (!may_read() || read_wait_ == ReadWait::budget) {
@@ -537,7 +538,10 @@ void Connection::depart() {
         state_.on_close_requested();
         close_reason_ = std::move(slot.outcome->why);
         break;
-      case Outcome::Kind::nothing: forget(exchange); break;
+      case Outcome::Kind::nothing:
+        if (exchange.head.api_key == kProduceKey) has_sent_acks_0_ = true;
+        forget(exchange);
+        break;
       case Outcome::Kind::answer: {
         std::array<uint8_t, 9> header{};
         const size_t header_size = exchange.head.is_bare ? 4 : exchange.head.flexible_answer ? 9 : 8;  // an empty tag section is one zero byte

@@ -193,6 +193,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   bool is_muted_ = false;  // the client is above its quota: no request is read or passed on
   MonoTime muted_until_{};
+  bool has_sent_acks_0_ = false;  // Such a client may close at once, and still expects its requests to be read.
 
   // Requests from their arrival until their answers are in writer_.
   RequestOrder order_;

@@ -68,6 +68,23 @@ TEST(Connection, AClientAboveItsQuotaIsAnsweredAndThenHasToWait) {
   EXPECT_EQ(server.registry.meter("kafka_network_RequestMetrics", "ThrottledRequestsPerSec").count(), 1u);
 }
 
+TEST(Connection, AThrottledClientThatHasLeftIsStillReadOnlyIfItExpectsNoResponses) {
+  for (const bool expects_responses : {true, false}) {
+    TestServer server({}, [&](CallPtr call) {
+      if (body_text(*call) == "much") call->throttle(Duration::seconds(3));
+      expects_responses ? call->answer(text_response("")) : call->answer_nothing();
+    });
+    {
+      RawClient client(server.port);
+      client.send(request(0, 2, 1, "much"));
+      ASSERT_TRUE(eventually([&] { return server.handler.delivered == 1; }));
+      client.send(request(0, 2, 2, "next"));
+    }
+    ASSERT_TRUE(eventually([&] { return server.server.connections() == 0; }));
+    EXPECT_EQ(server.handler.delivered, expects_responses ? 1 : 2);
+  }
+}
+
 TEST(Connection, AnswersBeforeABadFrameStillLeave) {
   TestServer server;
   RawClient client(server.port);
