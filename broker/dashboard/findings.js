@@ -44,6 +44,7 @@ const TITLES = {
   'remote-records-set-aside': 'Remote records have left the log',
   'remote-topic-deletion-fails': 'The objects of a deleted topic stay',
   'remote-disk-filling': 'A disk is filling up',
+  'remote-producers-throttled': 'Producers outrun the uploads',
   'remote-manifest-awaited': 'A leader waits for remote storage',
   'remote-task-fails': 'Tiered storage fails',
   'remote-reads-fail': 'Reads from remote storage fail',

@@ -27,6 +27,7 @@
 #include "broker/log/producer_batches.h"
 #include "broker/metrics/traffic.h"
 #include "broker/producer/abort_fence.h"
+#include "broker/replica/append_admission.h"
 #include "broker/replica/append_queue.h"
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/replica_table.h"
@@ -95,7 +96,6 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
     std::vector<RecordError> record_errors;
     bool is_waiting = false;
     bool may_be_stored = false;
-    bool is_tiered = false;
     bool was_not_leader = false;  // when the verification should have begun
     bool is_abandoned = false;  // rejected while its batch was still in the AppendQueue
     std::optional<ErrorCode> committed{};  // it may be reported before the append is
@@ -123,7 +123,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   void on_verified(const std::vector<size_t>& places, const std::vector<ErrorCode>& errors);
   void append_all();
   void remember_early(const Outcome& outcome);
-  Result<Partition::AppendPermit> ask_permit(Partition& partition, const Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue);
+  Result<Partition::AppendPermit> ask_permit(Partition& partition, Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue);
   // Refuses the batch, or queues it for appending.
   void append(size_t index, const ClusterView& view);
   // Any thread.
@@ -413,11 +413,20 @@ void Produce::remember_early(const Outcome& outcome) {
     AppendQueue::in(call_->append_queue(), loop_).early_batches().remember(outcome.topic, outcome.partition, *batch, loop_.now());
 }
 
-Result<Partition::AppendPermit> Produce::ask_permit(Partition& partition, const Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue) {
+Result<Partition::AppendPermit> Produce::ask_permit(Partition& partition, Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue) {
   const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt;
   const std::optional<ProducerBatch> rejected_early =
       batch ? queue.early_batches().take(outcome.topic, outcome.partition, batch->producer_id, loop_.now()) : std::nullopt;
-  Result<Partition::AppendPermit> permit = partition.permit_append(request().acks, batch, queue.is_backlogged(partition), rejected_early);
+  const MonoTime now = loop_.now();
+  const bool outruns_uploads = parts_.tiering.rejects_append(partition.name(), now);
+  Result<Partition::AppendPermit> permit = partition.permit_append(request().acks, batch, outruns_uploads || queue.is_backlogged(partition), rejected_early);
+  // A rejected client is throttled too, so that it does not retry at once.
+  if (permit || outruns_uploads) call_->throttle(parts_.tiering.charge_append(partition.name(), permit ? std::ssize(*outcome.records) : 0, now));
+  if (outruns_uploads && permit.code() == ErrorCode::KAFKA_STORAGE_ERROR) {
+    outcome.message = "The producers of " + partition.name().str() + " write faster than the broker uploads to remote storage, and its disk is nearly full.";
+    // Clients of versions below 4 do not know KAFKA_STORAGE_ERROR, and would not retry.
+    if (version_ < 4) return not_leader(partition.name());
+  }
   if (!permit || !outcome.was_not_leader) return permit;
   // The batch has not been verified, so the log would reject it with a fatal error.
   remember_early(outcome);
@@ -530,7 +539,6 @@ void Produce::enqueue(Permitted permitted) {
   else if (acks == kAcksAll)
     terms.give_up = loop_.now() + Duration::millis(std::max(0, request().timeout_ms));
   outcome.permitted_at = permit.log_start;
-  outcome.is_tiered = permit.config->remote_storage_enable;
   if (first && first->has_producer_id()) outcome.guard.sender = sender_of(*call_);
   ++appending_;
   Partition::Append append{std::move(batch), permit.leader_epoch, AppendOrigin::CLIENT, std::move(committed), terms, outcome.guard};
@@ -552,8 +560,6 @@ void Produce::on_appended(size_t index, const Partition::Append& append, Duratio
     outcome.log_start = appended->result.log_start;
     const BatchToAppend& batch = append.batch;
     parts_.traffic.on_produced(outcome.topic, batch.bytes().size(), static_cast<size_t>(std::max(0, batch.view().records_count())));
-    if (outcome.is_tiered)
-      call_->throttle(parts_.tiering.charge_append({std::string(outcome.topic), outcome.partition}, std::ssize(batch.bytes()), loop_.now()));
     outcome.is_waiting = appended->waits && !outcome.committed;
     if (outcome.is_waiting) ++waiting_;
     if (appended->waits) outcome.error = outcome.committed.value_or(ErrorCode::REQUEST_TIMED_OUT);  // unless it is committed in time

@@ -25,9 +25,13 @@ struct GivenTiering final : TieringStatus {
   std::vector<PartitionTiering> partitions() const override { return {of_replica}; }
   Duration charge_append(const TopicPartition& /*partition*/, int64_t bytes,
                          MonoTime /*now*/) const override {
-    return Duration::millis(bytes);
+    return Duration::millis(1000 + bytes);
+  }
+  bool rejects_append(const TopicPartition& /*partition*/, MonoTime /*now*/) const override {
+    return rejects;
   }
 
+  bool rejects = false;
   StoreStatus of_store;
   PartitionTiering of_replica;
 };
@@ -105,14 +109,18 @@ class TieringHandlersTest : public testing::Test {
                          {"allow.everyone.if.no.acl.found", "true"}}};
 };
 
-TEST_F(TieringHandlersTest, OnlyAppendsToTieredPartitionsAreThrottledForTheUploads) {
+TEST_F(TieringHandlersTest, AProducerThatOutrunsTheUploadsIsThrottledAndThenRejected) {
   const OneBatchRequest sent("t", 1);
-  const auto throttle_ms = [&] {
-    return broker_.ask<ProduceResponse>(handle_produce, sent.request, 9)->response.throttle_time_ms;
+  const auto produce = [&](int16_t version) {
+    const auto answer = broker_.ask<ProduceResponse>(handle_produce, sent.request, version);
+    return std::pair(answer->response.responses[0].partition_responses[0].error_code,
+                     int64_t{answer->response.throttle_time_ms});
   };
-  EXPECT_EQ(throttle_ms(), 0);
-  tier_replica();
-  EXPECT_EQ(throttle_ms(), std::ssize(OneBatchRequest::one_record()));
+  using Result = std::pair<ErrorCode, int64_t>;
+  EXPECT_EQ(produce(9), Result(ErrorCode::NONE, 1000 + std::ssize(OneBatchRequest::one_record())));
+  tiering_.rejects = true;
+  EXPECT_EQ(produce(9), Result(ErrorCode::KAFKA_STORAGE_ERROR, 1000));
+  EXPECT_EQ(produce(3), Result(ErrorCode::NOT_LEADER_OR_FOLLOWER, 1000));
 }
 
 TEST_F(TieringHandlersTest, EnablingNeedsAllBrokersAndAConfiguredStore) {

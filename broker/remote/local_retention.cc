@@ -6,15 +6,12 @@
 #include "protocol/base/log.h"
 
 namespace quokka {
-namespace {
 
 manifest_rules::Retention local_retention_of(const LogConfig& config) {
   const auto or_total = [](int64_t local, int64_t total) { return local == -2 ? total : local; };
   return {or_total(config.local_retention_ms, config.retention_ms),
           or_total(config.local_retention_bytes, config.retention_bytes)};
 }
-
-}  // namespace
 
 Status LocalRetention::roll_if_due(bool is_leader) {
   const WallTime now = context_.loop.wall_now();

@@ -1,10 +1,13 @@
 // The local segments of a tiered partition: when they roll and when they are deleted.
 #pragma once
 
+#include "broker/remote/manifest_rules.h"
 #include "broker/remote/tier_context.h"
 #include "broker/replica/partition_tier.h"
 
 namespace quokka {
+
+manifest_rules::Retention local_retention_of(const LogConfig& config);
 
 // Applies local.retention.ms, local.retention.bytes and quokka.remote.segment.ms to one replica. It
 // sends no request to the store. TieredPartition owns it, and calls it on one pool thread at a

@@ -51,12 +51,19 @@ void TierScheduler::update_throttle() {
   const MonoTime now = context_.loop.now();
   if (now < throttle_due_) return;
   throttle_due_ = now + DirectorySpace::kProbeInterval;
-  throttle_.update(monitor_.is_usable() ? partitions() : std::vector<PartitionTiering>());
+  std::vector<PartitionTiering> uploading;
+  for (const SlotPtr& slot : all_slots()) {
+    // The status of every idle partition each second would be too expensive.
+    const bool may_be_behind = slot->queued_bytes || slot->is_running ||
+                               throttle_.has_quota(slot->tiered->partition()->name());
+    if (may_be_behind && !is_obsolete(*slot)) uploading.push_back(slot->tiered->status());
+  }
+  throttle_.update(uploading, monitor_.is_usable(), now);
 }
 
 PartitionTiering TierScheduler::status_of(const Slot& slot) const {
   PartitionTiering status = slot.tiered->status();
-  status.produce_quota = throttle_.quota_of(status.partition);
+  status.produce_quota = throttle_.enforced_quota(status.partition, context_.loop.now());
   return status;
 }
 

@@ -47,6 +47,9 @@ class TierScheduler final : public TieringStatus {
   std::optional<PartitionTiering> find(const TopicPartition& partition) const override;
   std::vector<PartitionTiering> partitions() const override;
   std::optional<Error> topic_deletion_error() const override;
+  bool rejects_append(const TopicPartition& partition, MonoTime now) const override {
+    return throttle_.rejects(partition, now);
+  }
   Duration charge_append(const TopicPartition& partition, int64_t bytes,
                          MonoTime now) const override {
     return throttle_.charge(partition, bytes, now);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/remote/deletion_rule.h"
+#include "broker/remote/local_retention.h"
 #include "broker/remote/manifest_rules.h"
 #include "broker/remote/segment_upload.h"
 #include "coord/remote/layout.h"
@@ -55,6 +56,20 @@ std::optional<SetAsideRecords> latest_set_aside(const TierContext& context,
   return latest;
 }
 
+// It uses modification times, because the largest timestamp of a segment may need a disk read.
+int64_t expired_bytes_from(size_t first, const TierFacts& facts, WallTime now) {
+  const manifest_rules::Retention retention = local_retention_of(*facts.config);
+  const SegmentList& segments = *facts.segments;
+  int64_t bytes_after = facts.local_bytes, expired = 0;
+  for (size_t i = 0; i + 1 < segments.size(); ++i) {
+    const Segment::Seal& seal = *segments[i]->seal();
+    bytes_after -= seal.bytes;
+    if (!retention.has_expired(seal.modified_ms, bytes_after, now)) break;
+    if (i >= first) expired += seal.bytes;
+  }
+  return expired;
+}
+
 }  // namespace
 
 PartitionTiering report_tiering(const TierContext& context, const Partition& partition,
@@ -85,7 +100,9 @@ PartitionTiering report_tiering(const TierContext& context, const Partition& par
     status.room_bytes = std::max<int64_t>(0, space.disk.free_bytes - space.reserve_bytes);
   const SegmentList& segments = *facts.segments;
   const Offset from = std::max(status.remote_end, facts.log_start);
-  for (size_t i = segment_holding(segments, from); i + 1 < segments.size(); ++i) {
+  const size_t first = segment_holding(segments, from);
+  status.overdue_bytes = expired_bytes_from(first, facts, context.loop.wall_now());
+  for (size_t i = first; i + 1 < segments.size(); ++i) {
     const Segment::Seal& seal = *segments[i]->seal();
     status.lag_bytes += seal.bytes;
     if (status.lag_segments++ > 0) continue;

@@ -25,9 +25,9 @@ AppendAdmission::Verdict AppendAdmission::admit_to_queue(const Facts& facts, boo
   if (const Status status = check_order(facts, batch, now); !status) return {status};
   if (!is_backlogged) return {};
   const Error error{ErrorCode::KAFKA_STORAGE_ERROR,
-                    "too many appends wait for the disk of " + name_.str()};
+                    "too much data of " + name_.str() + " waits for a write or an upload"};
   on_rejected(batch, error.code, now);
-  return {.status = error, .is_backlogged = true};
+  return {error};
 }
 
 AppendAdmission::Verdict AppendAdmission::admit_to_log(const Facts& facts, bool for_all,

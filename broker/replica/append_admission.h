@@ -31,7 +31,6 @@ class AppendAdmission {
   struct Verdict {
     Status status;
     bool lacks_space = false;
-    bool is_backlogged = false;
   };
   // Empty unless the batch comes from an idempotent client. `now` is used only with a batch.
   using Batch = std::optional<ProducerBatch>;

@@ -65,7 +65,8 @@ TEST_F(AppendAdmissionTest, AFullDiskKeepsItsReserveForCoordinatorsAndControlBat
 }
 
 TEST_F(AppendAdmissionTest, NoBatchOvertakesOneThatABacklogRejected) {
-  EXPECT_TRUE(admission_.admit_to_queue(facts_, false, true, batch(0), {}).is_backlogged);
+  EXPECT_EQ(admission_.admit_to_queue(facts_, false, true, batch(0), {}).status.code(),
+            ErrorCode::KAFKA_STORAGE_ERROR);
   expect(ErrorCode::KAFKA_STORAGE_ERROR, false, batch(1));
   expect(ErrorCode::NONE, false, batch(0));
   expect(ErrorCode::NONE, false, batch(1));

@@ -6,6 +6,8 @@
 #include <tuple>
 #include <utility>
 
+#include "protocol/base/log.h"
+
 namespace quokka {
 namespace {
 
@@ -21,11 +23,18 @@ AppendQueue& AppendQueue::in(std::shared_ptr<AppendQueue>& slot, Loop& loop) {
 }
 
 bool AppendQueue::is_backlogged(const Partition& partition) const {
-  return std::ranges::any_of(disks_, [&](const DiskItems& each) {
+  const bool has_backlog = std::ranges::any_of(disks_, [&](const DiskItems& each) {
     return each.submitted_bytes >= kBacklogBytes &&
            loop_.now() - each.submitted.front().at >= kBacklogAge &&
            each.disk == partition.log()->health().get();
   });
+  if (has_backlog) {
+    log_warn_every(Duration::seconds(10),
+                   "Refusing records for {} until earlier writes to {} have finished. Check the "
+                   "latency of that disk",
+                   partition.name(), partition.log()->health()->path());
+  }
+  return has_backlog;
 }
 
 void AppendQueue::add(PartitionPtr partition, Partition::Append append,

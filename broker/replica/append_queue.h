@@ -45,9 +45,9 @@ class AppendQueue : public std::enable_shared_from_this<AppendQueue> {
   // Returns the queue in `slot`, and creates it on first use.
   static AppendQueue& in(std::shared_ptr<AppendQueue>& slot, Loop& loop);
 
-  // Returns true if new batches for the partition must be refused, because its disk is backlogged.
-  // Clients that time out, reconnect and retry would
-  // otherwise fill queued.max.request.bytes, and stop the producers of all other disks.
+  // Returns true, and logs a warning, if new batches for the partition must be refused because its
+  // disk is backlogged. Clients that time out, reconnect and retry would otherwise fill
+  // queued.max.request.bytes, and stop the producers of all other disks.
   bool is_backlogged(const Partition& partition) const;
   // The requester must keep the bytes of the batch alive until on_appended() has been called.
   void add(PartitionPtr partition, Partition::Append append, std::shared_ptr<Requester> requester,

@@ -283,9 +283,6 @@ Result<Partition::AppendPermit> PartitionMonitor::permit_append(int16_t acks, co
   const MonoTime now = batch || rejected_early ? surroundings_.clock.now() : MonoTime();
   if (guard_on("A5 e")) admission_.on_rejected(rejected_early, ErrorCode::NOT_LEADER_OR_FOLLOWER, now);
   const auto verdict = admission_.admit_to_queue(admission_facts(leader_epoch_), acks == -1, is_backlogged, batch, now);
-  if (verdict.is_backlogged)
-    log_warn_every(Duration::seconds(10), "Refusing records for {} until earlier writes to {} have finished. Check the latency of that disk", name_,
-                   log_->log->files().health()->path());
   if (!verdict.status) return verdict.status.error();
   return AppendPermit{leader_epoch_, log_->log->config(), log_->log->log_start()};
 }

@@ -62,6 +62,8 @@ struct PartitionTiering {
   int64_t lag_segments = 0;
   Duration lag_time;                   // since this broker first saw the oldest of them waiting
   bool waits_for_transaction = false;  // the oldest one reaches above the last stable offset
+  // The part of lag_bytes that local retention would have deleted if it were uploaded.
+  int64_t overdue_bytes = 0;
   // The free space of a leader's log directory above its reserve, if the file system reports it.
   std::optional<int64_t> room_bytes;
   // The bytes per second to which its producers are throttled, together with those of the other
@@ -86,7 +88,12 @@ class TieringStatus {
   virtual std::vector<PartitionTiering> partitions() const = 0;
   // The failure of this broker's last attempt to delete the objects of a deleted topic.
   virtual std::optional<Error> topic_deletion_error() const { return std::nullopt; }
-  // Counts a client's append to a tiered partition, and returns the time for which the client must
+  // Returns true if the partition's producers are so far above `produce_quota` that an append must
+  // be rejected.
+  virtual bool rejects_append(const TopicPartition& /*partition*/, MonoTime /*now*/) const {
+    return false;
+  }
+  // Counts a client's append, and returns the time for which the client must
   // be throttled so that the uploads keep up.
   virtual Duration charge_append(const TopicPartition& /*partition*/, int64_t /*bytes*/,
                                  MonoTime /*now*/) const {

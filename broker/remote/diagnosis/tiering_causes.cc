@@ -91,6 +91,18 @@ Problem filling_disk(BrokerId broker, const std::string& path, const DiskForecas
           "producers with quotas, or enlarge the disk."};
 }
 
+Problem throttled_producers(BrokerId broker, const PartitionTiering& partition, int64_t quota) {
+  return {"remote-producers-throttled",
+          Severity::warning,
+          partition.partition.str(),
+          std::nullopt,
+          fmt::format("Segments that are not uploaded are about to fill {}. Broker {} throttles "
+                      "the producers of the partitions that are behind there to {} a second in "
+                      "total, and rejects their records if that is not enough.",
+                      partition.log_directory, broker.value, size_text(quota)),
+          "Let the uploads catch up, or enlarge the disk."};
+}
+
 Problem failed_task(BrokerId broker, const PartitionTiering& partition, const Error& error) {
   std::string cause =
       fmt::format("Tiered storage fails on broker {}: {}", broker.value, sentence(error));
@@ -178,13 +190,6 @@ std::optional<Problem> upload_blocker(const TieringFacts& facts, const Partition
       fmt::format("Uploads are behind by {} and {}.", backlog, duration_text(partition.lag_time)),
       "Check remote.log.manager.copy.max.bytes.per.second, "
       "remote.log.manager.copier.thread.pool.size and the throughput of the store."};
-  if (partition.produce_quota) {
-    problem.cause += fmt::format(
-        " To keep {} from filling up, broker {} throttles the producers of its partitions that "
-        "are behind to {} a second in total.",
-        partition.log_directory, facts.broker.value, size_text(*partition.produce_quota));
-    problem.advice += " More free disk space raises the limit.";
-  }
   if (partition.waits_for_transaction) {
     problem.cause += " The oldest segment has records of an open transaction.";
     problem.advice =
@@ -242,6 +247,14 @@ Problems explain(const TieringFacts& facts, const Question& question, WallTime n
     return !question.topic || question.includes(each.partition);
   };
   Problems found;
+  std::set<std::string> throttled_directories;
+  for (const PartitionTiering& each : facts.partitions) {
+    if (!is_asked(each) || !each.produce_quota) continue;
+    found.push_back(tiering_causes::throttled_producers(facts.broker, each, *each.produce_quota));
+    throttled_directories.insert(each.log_directory);
+  }
+  // The broker does not record which clients it has throttled, so each may be among them.
+  if (question.client) return found;
   for (const PartitionTiering& each : facts.disabled)
     if (is_asked(each) && each.error && !facts.store.error)
       found.push_back(tiering_causes::failed_task(facts.broker, each, *each.error));
@@ -278,7 +291,8 @@ Problems explain(const TieringFacts& facts, const Question& question, WallTime n
          "bucket for an object lock. "
          "The controller retries by itself."});
   for (const auto& [path, forecast] : facts.forecasts)
-    if (directories.contains(path))
+    // A forecast assumes a constant rate, but a throttle lowers it.
+    if (directories.contains(path) && !throttled_directories.contains(path))
       found.push_back(tiering_causes::filling_disk(facts.broker, path, forecast));
   if (!directories.empty() && !facts.obstacles.empty())
     found.push_back(

@@ -85,10 +85,14 @@ TEST_F(TieringCausesTest, NamesTheBlockerOfUploads) {
   EXPECT_THAT(found(), ElementsAre(HasSubstr("error remote-manifest-awaited")));
 }
 
-TEST_F(TieringCausesTest, AThrottleIsReportedAtOnce) {
+TEST_F(TieringCausesTest, AThrottleIsReportedAtOnceAndReplacesTheForecast) {
+  facts_.forecasts["/data"] = {1 << 30, 1 << 20};
+  EXPECT_THAT(found("client=shop"), ElementsAre());
   orders_.produce_quota = 50 << 20;
-  EXPECT_THAT(found(), ElementsAre(AllOf(HasSubstr("warning remote-uploads-behind"),
-                                         HasSubstr("to 50 MiB a second"))));
+  const auto throttle =
+      AllOf(HasSubstr("warning remote-producers-throttled"), HasSubstr("to 50 MiB a second"));
+  EXPECT_THAT(found(), ElementsAre(throttle, HasSubstr("remote-uploads-behind")));
+  EXPECT_THAT(found("client=shop"), ElementsAre(throttle));
 }
 
 TEST_F(TieringCausesTest, NamesFailingReadsAndBrokersWithoutTiering) {

@@ -15,7 +15,7 @@ void TieringMonitor::tick() {
 }
 
 void TieringMonitor::explain(const Question& question, Function<void(Problems)> done) const {
-  if (question.group || question.client) return done({});
+  if (question.group) return done({});
   context_.pool().run([this, question, done = std::move(done)]() mutable {
     done(quokka::explain(facts(), question, context_.loop().wall_now()));
   });
