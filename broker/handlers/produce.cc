@@ -179,6 +179,7 @@ class Produce final : public AppendQueue::Requester, public std::enable_shared_f
   bool running_ = true;      // until every batch was appended or refused
   bool watched_ = false;
   bool has_postponed_ = false;
+  bool has_forgotten_rejection_ = false;  // see EarlyBatches::remember()
   bool expands_ = false;  // A batch has decompressed to much more than its size suggested.
   Loop::TimerId timer_ = 0;
 };
@@ -410,7 +411,7 @@ void Produce::remember_early(const Outcome& outcome) {
   if (outcome.topic.size() > kTopicNameBytesMax) return;  // no such topic can be created
   const std::optional<BatchView> first = outcome.records ? BatchCursor(*outcome.records).next() : std::nullopt;
   if (const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt)
-    AppendQueue::in(call_->append_queue(), loop_).early_batches().remember(outcome.topic, outcome.partition, *batch, loop_.now());
+    has_forgotten_rejection_ |= !AppendQueue::in(call_->append_queue(), loop_).early_batches().remember(outcome.topic, outcome.partition, *batch, loop_.now());
 }
 
 Result<Partition::AppendPermit> Produce::ask_permit(Partition& partition, Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue) {
@@ -608,10 +609,11 @@ void Produce::answer() {
   if (timer_ != 0) loop_.cancel(timer_);
   answer_twins();
   const bool is_late = std::ranges::count(outcomes_, kLateRequest, &Outcome::error) > 0;
-  if (request().acks == 0 || is_late) {
+  if (request().acks == 0 || is_late || has_forgotten_rejection_) {
     Call* const call = call_.get();
     const CallPtr owner = finish_call();
     if (is_late) return call->close(kRequestMayBeLate);
+    if (has_forgotten_rejection_) return call->close("too many idempotent producers write to partitions that this broker does not have");
     for (const Outcome& outcome : outcomes_) {
       if (outcome.error != ErrorCode::NONE)
         return call->close("a produce with acks=0 to " + std::string(outcome.topic) + "-" + std::to_string(outcome.partition.value) +

@@ -3,6 +3,7 @@
 
 #include "broker/handlers/testing/broker_for_test.h"
 #include "broker/handlers/testing/one_batch_request.h"
+#include "broker/replica/append_queue.h"
 
 namespace quokka {
 namespace {
@@ -34,6 +35,7 @@ class ProduceBeforeCreation : public testing::Test {
     call.outcome().connection = connection_;
     handle_produce(*broker_->services, call.take());
     cluster_.loop.run_ready();
+    if (call.outcome().closed) return ErrorCode::NETWORK_EXCEPTION;
     return call.answer<ProduceResponse>()->response.responses[0].partition_responses[0].error_code;
   }
 
@@ -60,6 +62,13 @@ TEST_F(ProduceBeforeCreation, TheSecondBatchWaitsIfTheReplicaWasMissing) {
   ASSERT_EQ(produce(0), ErrorCode::NOT_LEADER_OR_FOLLOWER);
   lead(topic);
   expect_that_the_second_batch_waits();
+}
+
+TEST_F(ProduceBeforeCreation, TheConnectionIsClosedIfTheRejectionCannotBeRemembered) {
+  EarlyBatches& early = AppendQueue::in(connection_->append_queue, cluster_.loop).early_batches();
+  int32_t partition = 0;
+  while (early.remember("other", PartitionIndex(partition), {}, cluster_.loop.now())) ++partition;
+  EXPECT_EQ(produce(0), ErrorCode::NETWORK_EXCEPTION);
 }
 
 }  // namespace

@@ -14,16 +14,18 @@ size_t early_batch_key(std::string_view topic, PartitionIndex partition, Produce
 
 }  // namespace
 
-void EarlyBatches::remember(std::string_view topic, PartitionIndex partition,
+bool EarlyBatches::remember(std::string_view topic, PartitionIndex partition,
                             const ProducerBatch& batch, MonoTime now) {
   remove_expired(now);
-  if (entries_.size() == kEntriesMax) return;
   const Entry rejected{batch, now};
   const size_t key = early_batch_key(topic, partition, batch.producer_id);
+  if (entries_.size() == kEntriesMax && !entries_.contains(key)) return false;
   Entry& first = entries_.try_emplace(key, rejected).first->second;
   const bool follows_first = batch.producer_epoch == first.batch.producer_epoch &&
                              is_later_sequence(batch.base_sequence, first.batch.base_sequence);
-  if (!follows_first || now - first.rejected_at > RefusedBatches::kRemembered) first = rejected;
+  if (!follows_first || now - first.rejected_at > RefusedBatches::kRememberedIfUnknown)
+    first = rejected;
+  return true;
 }
 
 std::optional<ProducerBatch> EarlyBatches::take(std::string_view topic, PartitionIndex partition,
@@ -31,7 +33,8 @@ std::optional<ProducerBatch> EarlyBatches::take(std::string_view topic, Partitio
   if (entries_.empty()) return std::nullopt;
   remove_expired(now);
   const auto entry = entries_.extract(early_batch_key(topic, partition, producer));
-  if (!entry || now - entry.mapped().rejected_at > RefusedBatches::kRemembered) return std::nullopt;
+  if (!entry || now - entry.mapped().rejected_at > RefusedBatches::kRememberedIfUnknown)
+    return std::nullopt;
   return entry.mapped().batch;
 }
 
@@ -39,7 +42,7 @@ void EarlyBatches::remove_expired(MonoTime now) {
   if (now < next_removal_) return;
   next_removal_ = now + RefusedBatches::kRemembered;
   std::erase_if(entries_, [now](const auto& entry) {
-    return now - entry.second.rejected_at > RefusedBatches::kRemembered;
+    return now - entry.second.rejected_at > RefusedBatches::kRememberedIfUnknown;
   });
 }
 

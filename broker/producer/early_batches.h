@@ -20,11 +20,12 @@ namespace quokka {
 // The AppendQueue of an event loop owns it, and only that loop calls it.
 class EarlyBatches {
  public:
-  // While the table is full, further batches are not remembered.
   static constexpr size_t kEntriesMax = 65'536;
 
-  void remember(std::string_view topic, PartitionIndex partition, const ProducerBatch& batch,
-                MonoTime now);
+  // Returns false if the table is full. The caller must then close the connection, so that the
+  // batches behind this one are not read.
+  [[nodiscard]] bool remember(std::string_view topic, PartitionIndex partition,
+                              const ProducerBatch& batch, MonoTime now);
   // Removes and returns the producer's first batch that was rejected recently, if there is one.
   std::optional<ProducerBatch> take(std::string_view topic, PartitionIndex partition,
                                     ProducerId producer, MonoTime now);

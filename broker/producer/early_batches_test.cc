@@ -9,12 +9,12 @@ namespace {
 
 class EarlyBatchesTest : public ::testing::Test {
  protected:
-  void reject(int32_t sequence, int32_t partition = 0) {
+  bool reject(int32_t sequence, int32_t partition = 0) {
     ProducerBatch batch;
     batch.producer_id = ProducerId(7);
     batch.producer_epoch = ProducerEpoch(0);
     batch.base_sequence = batch.last_sequence = sequence;
-    early_.remember("orders", PartitionIndex(partition), batch, now_);
+    return early_.remember("orders", PartitionIndex(partition), batch, now_);
   }
   // Returns the sequence of the remembered batch, or -1.
   int32_t take(std::string_view topic = "orders", int32_t partition = 0, int64_t producer = 7) {
@@ -38,7 +38,7 @@ TEST_F(EarlyBatchesTest, ReturnsTheLowestSequenceOfOneProducerAndPartitionOnce) 
 TEST_F(EarlyBatchesTest, ForgetsOldRejections) {
   reject(3, 0);
   reject(3, 1);
-  now_ = now_ + RefusedBatches::kRemembered + Duration::millis(1);
+  now_ = now_ + RefusedBatches::kRememberedIfUnknown + Duration::millis(1);
   reject(9, 0);
   EXPECT_EQ(take("orders", 0), 9);
   EXPECT_EQ(take("orders", 1), -1);
@@ -46,11 +46,13 @@ TEST_F(EarlyBatchesTest, ForgetsOldRejections) {
 
 TEST_F(EarlyBatchesTest, AFullTableKeepsItsEntriesUntilTheyExpire) {
   constexpr auto kLimit = static_cast<int32_t>(EarlyBatches::kEntriesMax);
-  for (int32_t partition = 0; partition <= kLimit; ++partition) reject(3, partition);
+  for (int32_t partition = 0; partition < kLimit; ++partition) ASSERT_TRUE(reject(3, partition));
+  EXPECT_FALSE(reject(3, kLimit));
+  EXPECT_TRUE(reject(4, 0));
   EXPECT_EQ(take("orders", kLimit), -1);
   EXPECT_EQ(take("orders", 0), 3);
   reject(3, 0);
-  now_ = now_ + RefusedBatches::kRemembered + Duration::millis(1);
+  now_ = now_ + RefusedBatches::kRememberedIfUnknown + Duration::millis(1);
   reject(3, kLimit);
   EXPECT_EQ(take("orders", kLimit), 3);
 }

@@ -7,8 +7,8 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
-#include <vector>
 
 #include "broker/producer/producer_states.h"
 #include "protocol/base/error_code.h"
@@ -18,9 +18,13 @@ namespace quokka {
 
 class RefusedBatches {
  public:
-  static constexpr size_t kProducersMax = 256;  // of more than these the longest refused is forgotten
+  // Further rejections are not remembered. Every unknown producer must then begin at sequence 0 for kRememberedIfUnknown.
+  static constexpr size_t kProducersMax = 10'000;
   // A producer that gave the refused batch up goes on under another epoch; one that does not shall hear what is wrong with its sequence.
   static constexpr Duration kRemembered = Duration::seconds(30);
+  // The log would accept any batch of an unknown producer, and librdkafka would then report the rejected one as delivered too. A throttled connection
+  // can hold that batch back for as long as the client waits, which is at most the largest socket.timeout.ms.
+  static constexpr Duration kRememberedIfUnknown = Duration::seconds(300);
 
   // `error`: one that clients answer by sending the batch again.
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);
@@ -29,19 +33,20 @@ class RefusedBatches {
   // `written`: what the log says of the producer.
   ErrorCode check(const ProducerBatch& batch, const std::optional<ProducerEntry>& written, MonoTime now);
 
-  bool empty() const { return refused_.empty(); }
+  bool empty() const { return refused_.empty() && !overflow_; }
 
  private:
   struct Refused {
-    ProducerId producer_id;
     ProducerEpoch producer_epoch;
     int32_t base_sequence;
     ErrorCode error;
     MonoTime at;
   };
-  std::vector<Refused>::iterator find(const ProducerBatch& batch);
+  void remove_expired(MonoTime now);
 
-  std::vector<Refused> refused_;  // in the order of `at`; one a producer
+  std::map<ProducerId, Refused> refused_;
+  std::optional<Refused> overflow_;  // the latest rejection that did not fit
+  MonoTime next_removal_{};
 };
 
 }  // namespace quokka

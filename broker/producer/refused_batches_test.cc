@@ -58,8 +58,18 @@ TEST(RefusedBatches, ANewEpochBeginsAnew) {
 TEST(RefusedBatches, AProducerThatDoesNotSendItAgainHearsWhatIsWrong) {
   RefusedBatches refused;
   refused.refuse(batch(36), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
-  EXPECT_EQ(refused.check(batch(37), std::nullopt, kNow + RefusedBatches::kRemembered), ErrorCode::NOT_ENOUGH_REPLICAS);
-  EXPECT_EQ(refused.check(batch(37), std::nullopt, kNow + RefusedBatches::kRemembered + Duration::millis(1)), ErrorCode::NONE);
+  ProducerEntry written;
+  written.producer_epoch = ProducerEpoch(0);
+  written.last_sequence = 35;
+  EXPECT_EQ(refused.check(batch(37), written, kNow + RefusedBatches::kRemembered), ErrorCode::NOT_ENOUGH_REPLICAS);
+  EXPECT_EQ(refused.check(batch(37), written, kNow + RefusedBatches::kRemembered + Duration::millis(1)), ErrorCode::NONE);
+}
+
+TEST(RefusedBatches, AnUnknownProducerIsRememberedForAsLongAsItsRequestsCanWait) {
+  RefusedBatches refused;
+  refused.refuse(batch(0), ErrorCode::KAFKA_STORAGE_ERROR, kNow);
+  EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + Duration::seconds(300)), ErrorCode::KAFKA_STORAGE_ERROR);
+  EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + Duration::seconds(301)), ErrorCode::NONE);
 }
 
 // Refused by a broker that did not lead, taken by the one that did; then the first leads.
@@ -91,12 +101,15 @@ TEST(RefusedBatches, ALaterRefusedBatchIsAwaitedWhenTheLogHasOnlyTheFirst) {
   EXPECT_TRUE(refused.empty());
 }
 
-TEST(RefusedBatches, AreBounded) {
+TEST(RefusedBatches, BeyondTheLimitNoUnknownProducerSkipsItsFirstBatch) {
+  constexpr auto kLast = static_cast<int64_t>(RefusedBatches::kProducersMax);
   RefusedBatches refused;
-  for (size_t i = 0; i <= RefusedBatches::kProducersMax; ++i) refused.refuse(batch(1, 0, static_cast<int64_t>(i)), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
-  EXPECT_EQ(refused.check(batch(2, 0, 0), std::nullopt, kNow), ErrorCode::NONE) << "the longest refused";
-  for (size_t i = 1; i <= RefusedBatches::kProducersMax; ++i)
-    EXPECT_EQ(refused.check(batch(2, 0, static_cast<int64_t>(i)), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS);
+  for (int64_t id = 0; id <= kLast; ++id) refused.refuse(batch(0, 0, id), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
+  for (int64_t id = 0; id <= kLast; ++id) ASSERT_EQ(refused.check(batch(2, 0, id), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS) << id;
+  EXPECT_EQ(refused.check(batch(0, 0, kLast), std::nullopt, kNow), ErrorCode::NONE);
+  EXPECT_EQ(refused.check(batch(2, 0, kLast), ProducerEntry(), kNow), ErrorCode::NONE) << "The log checks the sequence of a known producer.";
+  EXPECT_EQ(refused.check(batch(2, 0, kLast), std::nullopt, kNow + Duration::seconds(301)), ErrorCode::NONE);
+  EXPECT_TRUE(refused.empty());
 }
 
 }  // namespace
