@@ -10,7 +10,7 @@
 
 namespace quokka {
 
-// ClientQuotas owns it. Any thread may call it.
+// ClientQuotas or UploadThrottle owns it. Any thread may call it.
 class QuotaAccount {
  public:
   struct Rules {

@@ -58,11 +58,13 @@ void UploadThrottle::update(std::span<const PartitionTiering> partitions, bool h
     quota->account.set_limit(static_cast<double>(limit));
     for (const TopicPartition& partition : backlog.partitions) by_partition[partition] = quota;
     if (quota->is_enforced(now)) {
-      log_warn_every(Duration::seconds(60),
-                     "Throttling the producers of {} tiered partitions to {} bytes per second: {} "
-                     "bytes past their local retention are not uploaded, and log directory {} has "
-                     "room for {}",
-                     backlog.partitions.size(), limit, backlog.bytes, path, backlog.room_bytes);
+      log_warn_every(
+          Duration::seconds(60),
+          "Throttling the producers of {} tiered partitions, such as {}, to {} bytes per second, "
+          "and rejecting their records if that is not enough: {} bytes past their local retention "
+          "are not uploaded, and log directory {} has room for {}. Run `quokka explain`",
+          backlog.partitions.size(), backlog.partitions.front(), limit, backlog.bytes, path,
+          backlog.room_bytes);
     }
     by_directory[path] = std::move(quota);
   }

@@ -38,7 +38,7 @@ class AppendAdmission {
   // `name` must outlive this object.
   explicit AppendAdmission(const TopicPartition& name) : name_(name) {}
 
-  // `for_all` means acks=all.
+  // `for_all` means acks=all. `is_backlogged` means that writes or uploads cannot keep up.
   Verdict admit_to_queue(const Facts& facts, bool for_all, bool is_backlogged, const Batch& batch,
                          MonoTime now);
   // Coordinators may use the disk's reserve, and clients may not.

@@ -92,15 +92,18 @@ Problem filling_disk(BrokerId broker, const std::string& path, const DiskForecas
 }
 
 Problem throttled_producers(BrokerId broker, const PartitionTiering& partition, int64_t quota) {
-  return {"remote-producers-throttled",
-          Severity::warning,
-          partition.partition.str(),
-          std::nullopt,
-          fmt::format("Segments that are not uploaded are about to fill {}. Broker {} throttles "
-                      "the producers of the partitions that are behind there to {} a second in "
-                      "total, and rejects their records if that is not enough.",
-                      partition.log_directory, broker.value, size_text(quota)),
-          "Let the uploads catch up, or enlarge the disk."};
+  return {
+      "remote-producers-throttled",
+      Severity::warning,
+      partition.partition.str(),
+      std::nullopt,
+      fmt::format("Segments that are not uploaded are about to fill {}. Broker {} throttles the "
+                  "producers of the partitions that are behind there to {} a second in total, and "
+                  "rejects their records if that is not enough. Other clients are not affected.",
+                  partition.log_directory, broker.value, size_text(quota)),
+      fmt::format("Enlarge the disk, or find out with `quokka explain --topic {}` why the uploads "
+                  "are behind.",
+                  partition.partition.topic)};
 }
 
 Problem failed_task(BrokerId broker, const PartitionTiering& partition, const Error& error) {
