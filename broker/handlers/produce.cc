@@ -343,7 +343,7 @@ void Produce::on_verified(const std::vector<size_t>& places, const std::vector<E
     if (error != ErrorCode::NONE) fail(outcomes_[places[i]], error);
   }
   append_all();
-  if (call_ && !has_postponed_ && call_->throttled() == Duration()) call_->allow_next();
+  if (call_ && !has_postponed_ && !has_forgotten_rejection_ && call_->throttled() == Duration()) call_->allow_next();
 }
 
 void Produce::append_all() {
@@ -367,7 +367,7 @@ void Produce::validate_postponed() {
     loop.post([self = std::move(self), took = loop.now() - began] {
       self->offloaded_time_ = took;
       for (Permitted& each : std::exchange(self->postponed_, {})) self->enqueue(std::move(each));
-      if (self->call_->throttled() == Duration()) self->call_->allow_next();
+      if (!self->has_forgotten_rejection_ && self->call_->throttled() == Duration()) self->call_->allow_next();
       self->end_append();
     });
   });
@@ -410,8 +410,10 @@ CallPtr Produce::finish_call() {
 void Produce::remember_early(const Outcome& outcome) {
   if (outcome.topic.size() > kTopicNameBytesMax) return;  // no such topic can be created
   const std::optional<BatchView> first = outcome.records ? BatchCursor(*outcome.records).next() : std::nullopt;
-  if (const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt)
-    has_forgotten_rejection_ |= !AppendQueue::in(call_->append_queue(), loop_).early_batches().remember(outcome.topic, outcome.partition, *batch, loop_.now());
+  const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt;
+  if (!batch || AppendQueue::in(call_->append_queue(), loop_).early_batches().remember(outcome.topic, outcome.partition, *batch, loop_.now())) return;
+  has_forgotten_rejection_ = true;
+  call_->hold_next();  // until answer() closes the connection
 }
 
 Result<Partition::AppendPermit> Produce::ask_permit(Partition& partition, Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue) {

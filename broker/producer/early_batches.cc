@@ -23,8 +23,7 @@ bool EarlyBatches::remember(std::string_view topic, PartitionIndex partition,
   Entry& first = entries_.try_emplace(key, rejected).first->second;
   const bool follows_first = batch.producer_epoch == first.batch.producer_epoch &&
                              is_later_sequence(batch.base_sequence, first.batch.base_sequence);
-  if (!follows_first || now - first.rejected_at > RefusedBatches::kRememberedIfUnknown)
-    first = rejected;
+  if (!follows_first || now - first.rejected_at > RefusedBatches::kKept) first = rejected;
   return true;
 }
 
@@ -33,8 +32,7 @@ std::optional<ProducerBatch> EarlyBatches::take(std::string_view topic, Partitio
   if (entries_.empty()) return std::nullopt;
   remove_expired(now);
   const auto entry = entries_.extract(early_batch_key(topic, partition, producer));
-  if (!entry || now - entry.mapped().rejected_at > RefusedBatches::kRememberedIfUnknown)
-    return std::nullopt;
+  if (!entry || now - entry.mapped().rejected_at > RefusedBatches::kKept) return std::nullopt;
   return entry.mapped().batch;
 }
 
@@ -42,7 +40,7 @@ void EarlyBatches::remove_expired(MonoTime now) {
   if (now < next_removal_) return;
   next_removal_ = now + RefusedBatches::kRemembered;
   std::erase_if(entries_, [now](const auto& entry) {
-    return now - entry.second.rejected_at > RefusedBatches::kRememberedIfUnknown;
+    return now - entry.second.rejected_at > RefusedBatches::kKept;
   });
 }
 

@@ -38,7 +38,7 @@ TEST_F(EarlyBatchesTest, ReturnsTheLowestSequenceOfOneProducerAndPartitionOnce) 
 TEST_F(EarlyBatchesTest, ForgetsOldRejections) {
   reject(3, 0);
   reject(3, 1);
-  now_ = now_ + RefusedBatches::kRememberedIfUnknown + Duration::millis(1);
+  now_ = now_ + RefusedBatches::kKept + Duration::millis(1);
   reject(9, 0);
   EXPECT_EQ(take("orders", 0), 9);
   EXPECT_EQ(take("orders", 1), -1);
@@ -52,7 +52,7 @@ TEST_F(EarlyBatchesTest, AFullTableKeepsItsEntriesUntilTheyExpire) {
   EXPECT_EQ(take("orders", kLimit), -1);
   EXPECT_EQ(take("orders", 0), 3);
   reject(3, 0);
-  now_ = now_ + RefusedBatches::kRememberedIfUnknown + Duration::millis(1);
+  now_ = now_ + RefusedBatches::kKept + Duration::millis(1);
   reject(3, kLimit);
   EXPECT_EQ(take("orders", kLimit), 3);
 }

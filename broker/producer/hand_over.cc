@@ -1,7 +1,5 @@
 #include "broker/producer/hand_over.h"
 
-#include <algorithm>
-
 #include "broker/producer/sequences.h"
 
 namespace quokka {
@@ -21,33 +19,38 @@ void HandOver::begin(bool is_clean) {
   gaps_.clear();
 }
 
+bool HandOver::has_room(MonoTime now) {
+  if (gaps_.size() == kProducersMax && now >= next_removal_) {
+    next_removal_ = now + kWait;
+    std::erase_if(
+        gaps_, [now](const auto& each) { return now - each.second.rejected_at > kResendTimeout; });
+  }
+  return gaps_.size() < kProducersMax;
+}
+
 bool HandOver::awaits_earlier_batch(const ProducerBatch& batch,
                                     const std::optional<ProducerEntry>& written, MonoTime now) {
   if (!is_active_ || (written && !is_clean_)) return false;
-  const auto gap = std::ranges::find(gaps_, batch.producer_id, &Gap::producer_id);
   if (!leaves_gap_after(written, batch)) {
-    if (gap != gaps_.end()) gaps_.erase(gap);
+    gaps_.erase(batch.producer_id);
     return false;
   }
-  const Gap first{batch.producer_id, batch.producer_epoch, batch.base_sequence, now};
-  const auto is_overdue = [now](const Gap& each) {
-    return now - each.rejected_at > kResendTimeout;
-  };
-  if (gap == gaps_.end()) {
-    if (gaps_.size() == kProducersMax) std::erase_if(gaps_, is_overdue);
-    if (gaps_.size() == kProducersMax) return false;
-    gaps_.push_back(first);
+  const Gap first{batch.producer_epoch, batch.base_sequence, now};
+  const auto found = gaps_.find(batch.producer_id);
+  if (found == gaps_.end()) {
+    if (has_room(now)) gaps_.emplace(batch.producer_id, first);
     return true;
   }
-  const bool is_same_epoch = gap->producer_epoch == batch.producer_epoch;
-  if (is_same_epoch && gap->base_sequence == batch.base_sequence) {
-    if (written) return now - gap->rejected_at < kWait;
-    gaps_.erase(gap);
+  Gap& gap = found->second;
+  const bool is_same_epoch = gap.producer_epoch == batch.producer_epoch;
+  if (is_same_epoch && gap.base_sequence == batch.base_sequence) {
+    if (written) return now - gap.rejected_at < kWait;
+    gaps_.erase(found);
     return false;
   }
   // A batch with a later sequence than the rejected one is rejected too, to keep their order.
-  const bool is_later = is_same_epoch && is_later_sequence(batch.base_sequence, gap->base_sequence);
-  if (!is_later || is_overdue(*gap)) *gap = first;
+  const bool is_later = is_same_epoch && is_later_sequence(batch.base_sequence, gap.base_sequence);
+  if (!is_later || now - gap.rejected_at > kResendTimeout) gap = first;
   return true;
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
-#include <vector>
 
 #include "broker/producer/producer_states.h"
 #include "protocol/base/time.h"
@@ -27,9 +27,9 @@ class HandOver {
   static constexpr Duration kWait = Duration::seconds(5);
   // A producer is expected to resend a rejected batch within this time.
   static constexpr Duration kResendTimeout = Duration::seconds(30);
-  // While this many producers have a gap, the batches of others are not rejected. If the oldest
-  // were evicted instead, each of its retries would look like a first attempt and be rejected.
-  static constexpr size_t kProducersMax = 256;
+  // While this many producers have a gap, others with a gap are rejected until there is room. If
+  // entries were evicted instead, producers that retry in turn would keep evicting each other.
+  static constexpr size_t kProducersMax = 10'000;
 
   // Call this after a leader change. An unclean election loses acknowledged batches, which nobody
   // resends, so only unknown producers wait then.
@@ -44,15 +44,17 @@ class HandOver {
  private:
   // The first batch that was rejected because an earlier one is missing.
   struct Gap {
-    ProducerId producer_id;
     ProducerEpoch producer_epoch;
     int32_t base_sequence;
     MonoTime rejected_at;
   };
 
+  bool has_room(MonoTime now);
+
   bool is_active_ = false;
   bool is_clean_ = false;
-  std::vector<Gap> gaps_;  // at most one for each producer
+  std::map<ProducerId, Gap> gaps_;
+  MonoTime next_removal_{};
 };
 
 }  // namespace quokka

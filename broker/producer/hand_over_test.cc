@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <numeric>
+#include <vector>
+
 namespace quokka::hand_over_test {
 namespace {
 
@@ -87,11 +90,21 @@ TEST_F(HandOverTest, AProducerThatDropsTheRejectedBatchDoesNotWaitForever) {
   EXPECT_FALSE(waits(6));
 }
 
-TEST_F(HandOverTest, ProducersBeyondTheLimitDoNotWait) {
+TEST_F(HandOverTest, OverdueProducersMakeRoom) {
   constexpr auto kLimit = static_cast<int64_t>(HandOver::kProducersMax);
-  for (int64_t id = 0; id <= kLimit; ++id) EXPECT_EQ(waits(5, 0, id), id < kLimit) << id;
+  for (int64_t id = 0; id <= kLimit; ++id) ASSERT_TRUE(waits(5, 0, id)) << id;
   advance(HandOver::kResendTimeout + Duration::millis(1));
-  EXPECT_TRUE(waits(5, 0, kLimit)) << "overdue producers make room";
+  EXPECT_TRUE(waits(5, 0, kLimit));
+  EXPECT_FALSE(waits(5, 0, kLimit));
+}
+
+TEST_F(HandOverTest, ProducersBeyondTheLimitWaitAndAllGetThrough) {
+  std::vector<int64_t> waiting(HandOver::kProducersMax * 3 / 2);
+  std::iota(waiting.begin(), waiting.end(), 0);
+  for (const int64_t id : waiting) ASSERT_TRUE(waits(5, 0, id)) << id;
+  for (int attempt = 0; attempt < 3; ++attempt)
+    std::erase_if(waiting, [&](int64_t id) { return !waits(5, 0, id); });
+  EXPECT_EQ(waiting.size(), 0U);
 }
 
 }  // namespace

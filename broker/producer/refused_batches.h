@@ -18,13 +18,14 @@ namespace quokka {
 
 class RefusedBatches {
  public:
-  // Further rejections are not remembered. Every unknown producer must then begin at sequence 0 for kRememberedIfUnknown.
+  // A full table forgets rejections. For kKept after that, every unknown producer is rejected once unless it begins at sequence 0.
   static constexpr size_t kProducersMax = 10'000;
   // A producer that gave the refused batch up goes on under another epoch; one that does not shall hear what is wrong with its sequence.
   static constexpr Duration kRemembered = Duration::seconds(30);
-  // The log would accept any batch of an unknown producer, and librdkafka would then report the rejected one as delivered too. A throttled connection
-  // can hold that batch back for as long as the client waits, which is at most the largest socket.timeout.ms.
-  static constexpr Duration kRememberedIfUnknown = Duration::seconds(300);
+  // The log accepts any sequence of an unknown producer, and librdkafka then reports the earlier batches as delivered too. After kRemembered, such a
+  // producer is therefore rejected once more. A retry proves that it has seen the earlier rejections, because responses keep their order.
+  // A throttled connection can delay a request until the client gives up, so an entry outlives the largest socket.timeout.ms of librdkafka.
+  static constexpr Duration kKept = Duration::seconds(360);
 
   // `error`: one that clients answer by sending the batch again.
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);
@@ -33,7 +34,7 @@ class RefusedBatches {
   // `written`: what the log says of the producer.
   ErrorCode check(const ProducerBatch& batch, const std::optional<ProducerEntry>& written, MonoTime now);
 
-  bool empty() const { return refused_.empty() && !overflow_; }
+  bool empty() const { return refused_.empty() && !forgot_at_; }
 
  private:
   struct Refused {
@@ -43,9 +44,10 @@ class RefusedBatches {
     MonoTime at;
   };
   void remove_expired(MonoTime now);
+  ErrorCode reject_once(const ProducerBatch& batch, MonoTime now);
 
   std::map<ProducerId, Refused> refused_;
-  std::optional<Refused> overflow_;  // the latest rejection that did not fit
+  std::optional<MonoTime> forgot_at_;
   MonoTime next_removal_{};
 };
 

@@ -65,11 +65,15 @@ TEST(RefusedBatches, AProducerThatDoesNotSendItAgainHearsWhatIsWrong) {
   EXPECT_EQ(refused.check(batch(37), written, kNow + RefusedBatches::kRemembered + Duration::millis(1)), ErrorCode::NONE);
 }
 
-TEST(RefusedBatches, AnUnknownProducerIsRememberedForAsLongAsItsRequestsCanWait) {
-  RefusedBatches refused;
-  refused.refuse(batch(0), ErrorCode::KAFKA_STORAGE_ERROR, kNow);
-  EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + Duration::seconds(300)), ErrorCode::KAFKA_STORAGE_ERROR);
-  EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + Duration::seconds(301)), ErrorCode::NONE);
+TEST(RefusedBatches, ADelayedBatchOfAnUnknownProducerIsAcceptedOnlyAsARetry) {
+  for (const Duration delay : {Duration::seconds(31), Duration::seconds(300)}) {
+    RefusedBatches refused;
+    refused.refuse(batch(0), ErrorCode::KAFKA_STORAGE_ERROR, kNow);
+    EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + delay), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    EXPECT_EQ(refused.check(batch(4), std::nullopt, kNow + delay), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + delay), ErrorCode::NONE) << "The producer has given up batch 0.";
+    EXPECT_TRUE(refused.empty());
+  }
 }
 
 // Refused by a broker that did not lead, taken by the one that did; then the first leads.
@@ -105,10 +109,14 @@ TEST(RefusedBatches, BeyondTheLimitNoUnknownProducerSkipsItsFirstBatch) {
   constexpr auto kLast = static_cast<int64_t>(RefusedBatches::kProducersMax);
   RefusedBatches refused;
   for (int64_t id = 0; id <= kLast; ++id) refused.refuse(batch(0, 0, id), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
-  for (int64_t id = 0; id <= kLast; ++id) ASSERT_EQ(refused.check(batch(2, 0, id), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS) << id;
+  for (int64_t id = 0; id <= kLast; ++id) ASSERT_NE(refused.check(batch(2, 0, id), std::nullopt, kNow), ErrorCode::NONE) << id;
   EXPECT_EQ(refused.check(batch(0, 0, kLast), std::nullopt, kNow), ErrorCode::NONE);
   EXPECT_EQ(refused.check(batch(2, 0, kLast), ProducerEntry(), kNow), ErrorCode::NONE) << "The log checks the sequence of a known producer.";
-  EXPECT_EQ(refused.check(batch(2, 0, kLast), std::nullopt, kNow + Duration::seconds(301)), ErrorCode::NONE);
+
+  const MonoTime later = kNow + Duration::seconds(31);
+  EXPECT_EQ(refused.check(batch(2, 0, 0), std::nullopt, later), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  for (int checks = 0; checks < 2; ++checks) EXPECT_EQ(refused.check(batch(2, 0, 0), std::nullopt, later), ErrorCode::NONE) << "This is its retry.";
+  EXPECT_EQ(refused.check(batch(2, 0, kLast), std::nullopt, later + RefusedBatches::kKept + Duration::millis(1)), ErrorCode::NONE);
   EXPECT_TRUE(refused.empty());
 }
 
