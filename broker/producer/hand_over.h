@@ -17,8 +17,8 @@ namespace quokka {
 // makes it resend both in order.
 //
 // The requests to a frozen leader can fail minutes after the leader change, so the wait begins with
-// the first rejection. An unknown producer is rejected only once, because its state has usually
-// just expired. That assumes that it queues an earlier batch within its retry.backoff.ms.
+// the first rejection. An unknown producer's retry passes, because its state has usually just
+// expired. That assumes that it queues an earlier batch within its retry.backoff.ms.
 //
 // A Partition owns it, and calls it under its lock.
 class HandOver {

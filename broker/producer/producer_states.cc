@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/producer/refused_batches.h"
 #include "broker/producer/sequences.h"
 #include "protocol/base/guard.h"
 #include "protocol/records/record_batch.h"
@@ -99,7 +100,10 @@ std::optional<TransactionGuard> ProducerStates::begin_verification(const Produce
   if (found == verifications_.end()) {
     if (verifications_.size() >= limits_.verifications_max) {
       const auto silent = [](const auto& a, const auto& b) { return a.second.asked < b.second.asked; };
-      verifications_.erase(std::min_element(verifications_.begin(), verifications_.end(), silent));
+      const auto oldest = std::min_element(verifications_.begin(), verifications_.end(), silent);
+      // A recent entry may be all that keeps a pipelined batch from overtaking a rejected one. A guard without an entry fails check_guard().
+      if (now.ms - oldest->second.asked.ms <= RefusedBatches::kKept.to_millis()) return TransactionGuard{next_guard_++};
+      verifications_.erase(oldest);
     }
     const TransactionGuard guard{next_guard_++};
     verifications_.emplace(batch.producer_id, Verification{guard, batch.producer_epoch, batch.base_sequence, now});

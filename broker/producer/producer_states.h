@@ -107,7 +107,7 @@ class ProducerStates {
   struct Limits {
     size_t producers_max = 100'000;         // per partition; beyond it the longest silent one without an open transaction is forgotten
     int64_t expiration_ms = 86'400'000;     // producer.id.expiration.ms
-    size_t verifications_max = 10'000;      // per partition; beyond it the longest silent one is forgotten, and its producer asks again
+    size_t verifications_max = 10'000;      // per partition; beyond it the longest silent one is forgotten, unless it is recent
   };
   struct Verdict {
     // Set: the batch is in the log already, nothing is to be written and this is its answer.

@@ -250,13 +250,15 @@ TEST(ProducerStates, H50TheEarliestSequenceWinsAmongThoseThatWait) {
 
 TEST(ProducerStates, VerificationsAreLimitedAndExpire) {
   ProducerStates states({100, 1000, 3});
-  for (int i = 0; i < 10; ++i) {
+  const auto is_admitted = [&](int64_t id, WallTime now) {
     ProducerBatch each = batch(0, 10, 1, kEpoch, true);
-    each.producer_id = ProducerId(i);
-    states.begin_verification(each, {i});
-  }
+    each.producer_id = ProducerId(id);
+    return states.check(each, AppendOrigin::CLIENT, *states.begin_verification(each, now)).ok();
+  };
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(is_admitted(i, {i}), i < 3) << "A recent verification is not evicted.";
+  EXPECT_TRUE(is_admitted(3, {400'000}));
   EXPECT_EQ(states.verification_count(), 3u);
-  states.expire({1008});
+  states.expire({400'001});
   EXPECT_EQ(states.verification_count(), 1u);
 }
 

@@ -50,6 +50,8 @@ ErrorCode RefusedBatches::check(const ProducerBatch& batch, const std::optional<
   // Only the first rejected batch is remembered. If the log has it but this batch skips a sequence, the skipped batch was probably rejected too, so
   // this one gets the retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
   const bool leaves_gap = written && written->producer_epoch == batch.producer_epoch && skips_sequence(written->last_sequence, batch.base_sequence);
+  // The log will reject this batch. The entry stays, because the producer's state may expire before its next one.
+  if (has_expired && leaves_gap) return ErrorCode::NONE;
   if (is_over || (guard_on("A5 b") && is_written && !leaves_gap)) {
     // A batch is checked twice, and without its entry the second check would reject it again.
     if (written || !forgot_at_) refused_.erase(found);

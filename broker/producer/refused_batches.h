@@ -18,12 +18,12 @@ namespace quokka {
 
 class RefusedBatches {
  public:
-  // A full table forgets rejections. For kKept after that, every unknown producer is rejected once unless it begins at sequence 0.
+  // A full table forgets rejections. For kKept after that, a batch of an unknown producer passes only at sequence 0, or as a remembered retry.
   static constexpr size_t kProducersMax = 10'000;
   // A producer that gave the refused batch up goes on under another epoch; one that does not shall hear what is wrong with its sequence.
   static constexpr Duration kRemembered = Duration::seconds(30);
   // The log accepts any sequence of an unknown producer, and librdkafka then reports the earlier batches as delivered too. After kRemembered, such a
-  // producer is therefore rejected once more. A retry proves that it has seen the earlier rejections, because responses keep their order.
+  // producer is therefore rejected once more. A retry shows that it has seen the earlier rejections, because a connection keeps the order of responses.
   // A throttled connection can delay a request until the client gives up, so an entry outlives the largest socket.timeout.ms of librdkafka.
   static constexpr Duration kKept = Duration::seconds(360);
 
@@ -31,6 +31,7 @@ class RefusedBatches {
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);
   // The error that the batch is to be refused with, since one before it was; NONE if it may be looked at. Forgets a refused batch that comes again, or
   // that the log has by now: another leader may have taken it. In the second case it still rejects a `batch` that skips a sequence.
+  // It can also reject a batch of an unknown producer by itself; see kProducersMax and kKept.
   // `written`: what the log says of the producer.
   ErrorCode check(const ProducerBatch& batch, const std::optional<ProducerEntry>& written, MonoTime now);
 

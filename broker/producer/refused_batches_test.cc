@@ -63,6 +63,7 @@ TEST(RefusedBatches, AProducerThatDoesNotSendItAgainHearsWhatIsWrong) {
   written.last_sequence = 35;
   EXPECT_EQ(refused.check(batch(37), written, kNow + RefusedBatches::kRemembered), ErrorCode::NOT_ENOUGH_REPLICAS);
   EXPECT_EQ(refused.check(batch(37), written, kNow + RefusedBatches::kRemembered + Duration::millis(1)), ErrorCode::NONE);
+  EXPECT_EQ(refused.check(batch(38), std::nullopt, kNow + Duration::seconds(40)), ErrorCode::NOT_LEADER_OR_FOLLOWER) << "Its state has expired.";
 }
 
 TEST(RefusedBatches, ADelayedBatchOfAnUnknownProducerIsAcceptedOnlyAsARetry) {
