@@ -1,4 +1,5 @@
 // Tests the requests that configure tiered storage or report its state.
+#include <fmt/core.h>
 #include <gmock/gmock.h>
 
 #include "broker/control/tiered_topics.h"
