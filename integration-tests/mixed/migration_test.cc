@@ -329,6 +329,9 @@ class OlderLinkSourceTest : public LinkFromKafka {
     const ShellResult failed_over = link("failover --topic replaced --execute");
     ASSERT_EQ(failed_over.status, 0) << failed_over.output;
     EXPECT_EQ(stored_records(quokka(), topic), original);
+    // The source's new topic has no mirror, which would prevent the promotion of the whole link.
+    const ShellResult excluded = link("alter --exclude-topic replaced --execute");
+    ASSERT_EQ(excluded.status, 0) << excluded.output;
   }
 
   void migrate() {
