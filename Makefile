@@ -631,5 +631,10 @@ clean:
 
 # A dependency file from ccache may name the headers of another clone, which may be gone by now.
 /%.h: ;
--include $(wildcard $(OUT)/precompiled*.d $(OUT)/cold/precompiled*.d)
+PRECOMPILED_DEPENDENCIES := $(wildcard $(OUT)/precompiled*.d $(OUT)/cold/precompiled*.d)
+-include $(PRECOMPILED_DEPENDENCIES)
+# A system header from an updated package has the mtime of that package, which can precede the build.
+# Only its ctime shows the update, after which clang rejects the precompiled header.
+updated_header = $(shell find $$(sed -n 's|^\(/.*\):$$|\1|p' $(1)) -maxdepth 0 -cnewer $(1:.d=.gch) -print -quit 2> /dev/null)
+$(foreach each,$(PRECOMPILED_DEPENDENCIES),$(if $(call updated_header,$(each)),$(each:.d=.gch))): always
 -include $(patsubst %.o,%.d,$(foreach batch,$(BATCHES),$(call object_of,$(batch))) $(patsubst %.cc,$(OUT)/%.o,$(MAINS) $(FUZZERS) $(BENCHES)))

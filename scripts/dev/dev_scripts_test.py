@@ -34,6 +34,27 @@ class FolderCyclesTest(unittest.TestCase):
         self.assertFalse(self.offenders({"a/1.cc": "a/b/2.h", "a/b/2.h": "a/1.h"}))
 
 
+class PrecompiledHeaderTest(unittest.TestCase):
+    def test_is_rebuilt_after_a_package_update_with_an_old_mtime(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            out = pathlib.Path(folder)
+            header, precompiled = out / "system.h", out / "precompiled.h.gch"
+
+            def make(*arguments: str | pathlib.Path) -> int:
+                command = ["make", "-s", "-C", RUNNER.resolve().parents[2], f"OUT={out}"]
+                env = os.environ | {"MAKEFLAGS": ""}
+                return subprocess.run([*command, *arguments], env=env, timeout=60).returncode
+
+            header.touch()
+            self.assertEqual(make(out / "compile-flags"), 0)
+            (out / "precompiled.h.d").write_text(f"{precompiled}: {header}\n{header}:\n")
+            precompiled.touch()
+            self.assertEqual(make("--question", precompiled), 0)
+            while header.stat().st_ctime_ns <= precompiled.stat().st_mtime_ns:
+                os.utime(header, (1e9, 1e9))
+            self.assertEqual(make("--question", precompiled), 1)
+
+
 class RunTestsTest(unittest.TestCase):
     def summary_of(self, script, *options):
         with tempfile.TemporaryDirectory() as folder:
