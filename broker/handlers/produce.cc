@@ -410,14 +410,14 @@ CallPtr Produce::finish_call() {
 void Produce::remember_early(const Outcome& outcome) {
   if (outcome.topic.size() > kTopicNameBytesMax) return;  // no such topic can be created
   const std::optional<BatchView> first = outcome.records ? BatchCursor(*outcome.records).next() : std::nullopt;
-  const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt;
+  const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first, call_->peer().connected_at) : std::nullopt;
   if (!batch || AppendQueue::in(call_->append_queue(), loop_).early_batches().remember(outcome.topic, outcome.partition, *batch, loop_.now())) return;
   has_forgotten_rejection_ = true;
   call_->hold_next();  // until answer() closes the connection
 }
 
 Result<Partition::AppendPermit> Produce::ask_permit(Partition& partition, Outcome& outcome, const std::optional<BatchView>& first, AppendQueue& queue) {
-  const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first) : std::nullopt;
+  const std::optional<ProducerBatch> batch = first ? idempotent_batch(*first, call_->peer().connected_at) : std::nullopt;
   const std::optional<ProducerBatch> rejected_early =
       batch ? queue.early_batches().take(outcome.topic, outcome.partition, batch->producer_id, loop_.now()) : std::nullopt;
   const MonoTime now = loop_.now();

@@ -20,9 +20,11 @@ ProducerBatch producer_batch(const BatchView& batch, uint32_t digest) {
           era_of(batch.leader_epoch())};
 }
 
-std::optional<ProducerBatch> idempotent_batch(const BatchView& batch) {
+std::optional<ProducerBatch> idempotent_batch(const BatchView& batch, MonoTime connected_at) {
   if (!batch.has_producer_id() || batch.is_control()) return std::nullopt;
-  return producer_batch(batch);
+  ProducerBatch sent = producer_batch(batch);
+  sent.connected_at = connected_at;
+  return sent;
 }
 
 std::optional<TransactionMarker> transaction_marker(const BatchView& batch) {

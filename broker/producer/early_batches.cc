@@ -21,9 +21,10 @@ bool EarlyBatches::remember(std::string_view topic, PartitionIndex partition,
   const size_t key = early_batch_key(topic, partition, batch.producer_id);
   if (entries_.size() == kEntriesMax && !entries_.contains(key)) return false;
   Entry& first = entries_.try_emplace(key, rejected).first->second;
-  const bool follows_first = batch.producer_epoch == first.batch.producer_epoch &&
-                             is_later_sequence(batch.base_sequence, first.batch.base_sequence);
-  if (!follows_first || now - first.rejected_at > RefusedBatches::kKept) first = rejected;
+  const bool keeps_first = batch.producer_epoch == first.batch.producer_epoch
+                               ? is_later_sequence(batch.base_sequence, first.batch.base_sequence)
+                               : batch.producer_epoch < first.batch.producer_epoch;
+  if (!keeps_first || now - first.rejected_at > RefusedBatches::kKept) first = rejected;
   return true;
 }
 

@@ -9,10 +9,10 @@ namespace {
 
 class EarlyBatchesTest : public ::testing::Test {
  protected:
-  bool reject(int32_t sequence, int32_t partition = 0) {
+  bool reject(int32_t sequence, int32_t partition = 0, int16_t epoch = 0) {
     ProducerBatch batch;
     batch.producer_id = ProducerId(7);
-    batch.producer_epoch = ProducerEpoch(0);
+    batch.producer_epoch = ProducerEpoch(epoch);
     batch.base_sequence = batch.last_sequence = sequence;
     return early_.remember("orders", PartitionIndex(partition), batch, now_);
   }
@@ -33,6 +33,13 @@ TEST_F(EarlyBatchesTest, ReturnsTheLowestSequenceOfOneProducerAndPartitionOnce) 
   EXPECT_EQ(take("orders", 0, 8), -1);
   EXPECT_EQ(take(), 3);
   EXPECT_EQ(take(), -1);
+}
+
+TEST_F(EarlyBatchesTest, KeepsTheNewestEpoch) {
+  reject(3, 0, 0);
+  reject(5, 0, 1);
+  reject(4, 0, 0);
+  EXPECT_EQ(take(), 5);
 }
 
 TEST_F(EarlyBatchesTest, ForgetsOldRejections) {

@@ -27,8 +27,8 @@ class HandOver {
   static constexpr Duration kWait = Duration::seconds(5);
   // A producer is expected to resend a rejected batch within this time.
   static constexpr Duration kResendTimeout = Duration::seconds(30);
-  // While this many producers have a gap, others with a gap are rejected until there is room. If
-  // entries were evicted instead, producers that retry in turn would keep evicting each other.
+  // A full table rejects further producers that have a gap. It evicts no recent entry, because the
+  // retry of that producer would then count as a first attempt.
   static constexpr size_t kProducersMax = 10'000;
 
   // Call this after a leader change. An unclean election loses acknowledged batches, which nobody

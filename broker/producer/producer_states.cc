@@ -102,11 +102,16 @@ std::optional<TransactionGuard> ProducerStates::begin_verification(const Produce
       const auto silent = [](const auto& a, const auto& b) { return a.second.asked < b.second.asked; };
       const auto oldest = std::min_element(verifications_.begin(), verifications_.end(), silent);
       // A recent entry may be all that keeps a pipelined batch from overtaking a rejected one. A guard without an entry fails check_guard().
-      if (now.ms - oldest->second.asked.ms <= RefusedBatches::kKept.to_millis()) return TransactionGuard{next_guard_++};
+      if (now.ms - oldest->second.asked.ms <= RefusedBatches::kKept.to_millis()) {
+        verification_omitted_at_ = now;
+        return TransactionGuard{next_guard_++};
+      }
       verifications_.erase(oldest);
     }
     const TransactionGuard guard{next_guard_++};
-    verifications_.emplace(batch.producer_id, Verification{guard, batch.producer_epoch, batch.base_sequence, now});
+    // An earlier batch of this producer may have failed without an entry.
+    const bool may_follow_omitted = verification_omitted_at_ && now.ms - verification_omitted_at_->ms <= RefusedBatches::kKept.to_millis();
+    verifications_.emplace(batch.producer_id, Verification{guard, batch.producer_epoch, may_follow_omitted ? 0 : batch.base_sequence, now});
     return guard;
   }
   Verification& known = found->second;

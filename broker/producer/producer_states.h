@@ -34,6 +34,7 @@ struct ProducerBatch {
   int64_t base_timestamp = -1;  // It stays the producer's own under LogAppendTime.
   uint32_t digest = 0;          // It is equal for copies of a batch, and 0 if unknown.
   int32_t era = 0;              // of its leader epoch
+  MonoTime connected_at{};      // It identifies the connection, if a client has just sent the batch.
 };
 
 // The end of a transaction, from a control batch.
@@ -207,6 +208,7 @@ class ProducerStates {
   std::map<Offset, ProducerId> open_;            // by start
   std::map<Offset, Offset> decided_unreplicated_;  // start -> offset of the marker
   std::map<ProducerId, Verification> verifications_;
+  std::optional<WallTime> verification_omitted_at_;  // The table was full at this time.
   uint64_t next_guard_ = 1;
   std::optional<Offset> last_reset_;
   bool has_seen_transactions_ = false;

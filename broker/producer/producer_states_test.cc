@@ -262,6 +262,18 @@ TEST(ProducerStates, VerificationsAreLimitedAndExpire) {
   EXPECT_EQ(states.verification_count(), 1u);
 }
 
+TEST(ProducerStates, ABatchDoesNotOvertakeOneWhoseVerificationFoundTheTableFull) {
+  ProducerStates states({100, 1000, 1});
+  ProducerBatch other = batch(0, 10, 1, kEpoch, true);
+  other.producer_id = ProducerId(999);
+  ASSERT_TRUE(states.begin_verification(other, {0}));
+  const ProducerBatch first = batch(0, 10, 1, kEpoch, true), second = batch(1, 11, 1, kEpoch, true);
+  ASSERT_TRUE(states.begin_verification(first, {359'000}));
+  const TransactionGuard guard = *states.begin_verification(second, {361'000});
+  EXPECT_EQ(states.check(second, AppendOrigin::CLIENT, guard).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
+  EXPECT_TRUE(states.check(first, AppendOrigin::CLIENT, guard).ok());
+}
+
 TEST(ProducerStates, LastStableOffsetWaitsForTheMarkerToBeReplicated) {
   ProducerStates states;
   EXPECT_EQ(states.first_unstable_offset(Offset(100)), std::nullopt);

@@ -21,12 +21,13 @@ void RefusedBatches::refuse(const ProducerBatch& batch, ErrorCode error, MonoTim
     forgot_at_ = now;
     return;
   }
-  if (found != refused_.end() && now - found->second.at <= kRemembered) {
-    const Refused& known = found->second;
-    const bool is_older = batch.producer_epoch < known.producer_epoch;
-    if (is_older || (batch.producer_epoch == known.producer_epoch && is_later_sequence(batch.base_sequence, known.base_sequence))) return;
+  if (found != refused_.end()) {
+    const Refused& first = found->second;
+    if (batch.producer_epoch < first.producer_epoch) return;
+    const bool follows_first = batch.producer_epoch == first.producer_epoch && is_later_sequence(batch.base_sequence, first.base_sequence);
+    if (follows_first && now - first.at <= kRemembered) return;
   }
-  refused_.insert_or_assign(batch.producer_id, Refused{batch.producer_epoch, batch.base_sequence, error, now});
+  refused_.insert_or_assign(batch.producer_id, Refused{batch.producer_epoch, batch.base_sequence, error, now, batch.connected_at});
 }
 
 ErrorCode RefusedBatches::reject_once(const ProducerBatch& batch, MonoTime now) {
@@ -38,26 +39,39 @@ ErrorCode RefusedBatches::check(const ProducerBatch& batch, const std::optional<
   remove_expired(now);
   const auto found = refused_.find(batch.producer_id);
   if (found == refused_.end()) return forgot_at_ && !written && batch.base_sequence != 0 ? reject_once(batch, now) : ErrorCode::NONE;
-  const Refused* const known = &found->second;
-  if (batch.producer_epoch < known->producer_epoch) return ErrorCode::NONE;
-  const bool has_expired = now - known->at > kRemembered;
-  if (has_expired && !written && batch.producer_epoch == known->producer_epoch && is_later_sequence(batch.base_sequence, known->base_sequence))
-    return reject_once(batch, now);
-  const bool is_over = batch.producer_epoch > known->producer_epoch || batch.base_sequence == known->base_sequence || has_expired;
-  const bool is_written = written && (written->producer_epoch > known->producer_epoch ||
-                                      (written->producer_epoch == known->producer_epoch && written->last_sequence >= 0 &&
-                                       !is_later_sequence(known->base_sequence, written->last_sequence)));
+  const Refused first = found->second;
+  if (batch.producer_epoch < first.producer_epoch) return ErrorCode::NONE;
+  return written ? check_known(batch, *written, first, now) : check_unknown(batch, first, now);
+}
+
+ErrorCode RefusedBatches::check_known(const ProducerBatch& batch, const ProducerEntry& written, const Refused& first, MonoTime now) {
+  const bool has_expired = now - first.at > kRemembered;
   // Only the first rejected batch is remembered. If the log has it but this batch skips a sequence, the skipped batch was probably rejected too, so
   // this one gets the retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
-  const bool leaves_gap = written && written->producer_epoch == batch.producer_epoch && skips_sequence(written->last_sequence, batch.base_sequence);
+  const bool leaves_gap = written.producer_epoch == batch.producer_epoch && skips_sequence(written.last_sequence, batch.base_sequence);
   // The log will reject this batch. The entry stays, because the producer's state may expire before its next one.
   if (has_expired && leaves_gap) return ErrorCode::NONE;
+  const bool is_over = batch.producer_epoch > first.producer_epoch || batch.base_sequence == first.base_sequence || has_expired;
+  const bool is_written = written.producer_epoch > first.producer_epoch ||
+                          (written.producer_epoch == first.producer_epoch && written.last_sequence >= 0 &&
+                           !is_later_sequence(first.base_sequence, written.last_sequence));
   if (is_over || (guard_on("A5 b") && is_written && !leaves_gap)) {
-    // A batch is checked twice, and without its entry the second check would reject it again.
-    if (written || !forgot_at_) refused_.erase(found);
+    refused_.erase(batch.producer_id);
     return ErrorCode::NONE;
   }
-  return guard_on("A5 c") && is_later_sequence(batch.base_sequence, known->base_sequence) ? known->error : ErrorCode::NONE;
+  return guard_on("A5 c") && is_later_sequence(batch.base_sequence, first.base_sequence) ? first.error : ErrorCode::NONE;
+}
+
+// The entry stays until the producer is known, because a batch that passes here may still fail to reach the log.
+ErrorCode RefusedBatches::check_unknown(const ProducerBatch& batch, const Refused& first, MonoTime now) {
+  if (batch.producer_epoch > first.producer_epoch) return ErrorCode::NONE;
+  if (is_later_sequence(batch.base_sequence, first.base_sequence)) {
+    if (now - first.at > kRemembered) return reject_once(batch, now);
+    return guard_on("A5 c") ? first.error : ErrorCode::NONE;
+  }
+  // A connection that was already open may carry a copy that the client sent before it saw the rejection.
+  const bool is_retry = batch.connected_at == first.connected_at || batch.connected_at > first.at;
+  return is_retry || batch.base_sequence == 0 ? ErrorCode::NONE : reject_once(batch, now);
 }
 
 }  // namespace quokka

@@ -18,23 +18,24 @@ namespace quokka {
 
 class RefusedBatches {
  public:
-  // A full table forgets rejections. For kKept after that, a batch of an unknown producer passes only at sequence 0, or as a remembered retry.
+  // A full table drops rejections. For kKept after that, any unknown producer may have had one.
   static constexpr size_t kProducersMax = 10'000;
-  // A producer that gave the refused batch up goes on under another epoch; one that does not shall hear what is wrong with its sequence.
+  // For this time, the batches behind a rejected one get its error. A producer that has not resent it by then may have given it up.
   static constexpr Duration kRemembered = Duration::seconds(30);
-  // The log accepts any sequence of an unknown producer, and librdkafka then reports the earlier batches as delivered too. After kRemembered, such a
-  // producer is therefore rejected once more. A retry shows that it has seen the earlier rejections, because a connection keeps the order of responses.
-  // A throttled connection can delay a request until the client gives up, so an entry outlives the largest socket.timeout.ms of librdkafka.
+  // A throttled connection can delay a batch until the client times out, so an entry outlives the largest socket.timeout.ms of librdkafka.
   static constexpr Duration kKept = Duration::seconds(360);
 
   // `error`: one that clients answer by sending the batch again.
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);
-  // The error that the batch is to be refused with, since one before it was; NONE if it may be looked at. Forgets a refused batch that comes again, or
-  // that the log has by now: another leader may have taken it. In the second case it still rejects a `batch` that skips a sequence.
-  // It can also reject a batch of an unknown producer by itself; see kProducersMax and kKept.
-  // `written`: what the log says of the producer.
+  // Returns the error for `batch` if an earlier batch is missing, and otherwise NONE. `written` is the state of the producer in the log. The entry
+  // of a known producer is removed when its batch is resent, or when the log has it.
+  //
+  // The log accepts any sequence of an unknown producer, and librdkafka then reports the earlier batches as delivered too. If an earlier batch may
+  // be missing, this class therefore rejects the batch once, and accepts its retry on the same connection or on one opened afterwards: a client
+  // that has seen the rejection resends in order. Check the batches of an unknown producer only immediately before their append.
   ErrorCode check(const ProducerBatch& batch, const std::optional<ProducerEntry>& written, MonoTime now);
 
+  bool contains(ProducerId producer) const { return refused_.contains(producer); }
   bool empty() const { return refused_.empty() && !forgot_at_; }
 
  private:
@@ -43,8 +44,11 @@ class RefusedBatches {
     int32_t base_sequence;
     ErrorCode error;
     MonoTime at;
+    MonoTime connected_at;
   };
   void remove_expired(MonoTime now);
+  ErrorCode check_known(const ProducerBatch& batch, const ProducerEntry& written, const Refused& first, MonoTime now);
+  ErrorCode check_unknown(const ProducerBatch& batch, const Refused& first, MonoTime now);
   ErrorCode reject_once(const ProducerBatch& batch, MonoTime now);
 
   std::map<ProducerId, Refused> refused_;

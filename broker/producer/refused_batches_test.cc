@@ -15,6 +15,13 @@ ProducerBatch batch(int32_t sequence, int16_t epoch = 0, int64_t id = 7) {
   return batch;
 }
 
+ProducerEntry written_up_to(int32_t sequence, int16_t epoch = 0) {
+  ProducerEntry written;
+  written.producer_epoch = ProducerEpoch(epoch);
+  written.last_sequence = sequence;
+  return written;
+}
+
 TEST(RefusedBatches, WhatComesBehindARefusedBatchIsRefusedUntilThatComesAgain) {
   RefusedBatches refused;
   refused.refuse(batch(36), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
@@ -23,7 +30,8 @@ TEST(RefusedBatches, WhatComesBehindARefusedBatchIsRefusedUntilThatComesAgain) {
   EXPECT_EQ(refused.check(batch(35), std::nullopt, kNow), ErrorCode::NONE) << "one before it, sent once more";
   EXPECT_EQ(refused.check(batch(37, 0, 8), std::nullopt, kNow), ErrorCode::NONE) << "another producer";
   EXPECT_EQ(refused.check(batch(36), std::nullopt, kNow), ErrorCode::NONE);
-  EXPECT_EQ(refused.check(batch(37), std::nullopt, kNow), ErrorCode::NONE);
+  EXPECT_EQ(refused.check(batch(37), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS) << "The retry has not reached the log.";
+  EXPECT_EQ(refused.check(batch(37), written_up_to(36), kNow), ErrorCode::NONE);
   EXPECT_TRUE(refused.empty());
 }
 
@@ -48,11 +56,15 @@ TEST(RefusedBatches, ANewEpochBeginsAnew) {
   RefusedBatches refused;
   refused.refuse(batch(36), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
   EXPECT_EQ(refused.check(batch(0, 1), std::nullopt, kNow), ErrorCode::NONE);
+  EXPECT_EQ(refused.check(batch(1, 1), written_up_to(0, 1), kNow), ErrorCode::NONE);
   EXPECT_TRUE(refused.empty());
   refused.refuse(batch(5, 1), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
   EXPECT_EQ(refused.check(batch(37, 0), std::nullopt, kNow), ErrorCode::NONE) << "of the epoch before: the producer's state will refuse it";
   refused.refuse(batch(36, 0), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
   EXPECT_EQ(refused.check(batch(6, 1), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS);
+  const MonoTime later = kNow + Duration::seconds(31);
+  refused.refuse(batch(37, 0), ErrorCode::NOT_ENOUGH_REPLICAS, later);
+  EXPECT_NE(refused.check(batch(6, 1), std::nullopt, later), ErrorCode::NONE) << "The entry keeps the newer epoch.";
 }
 
 TEST(RefusedBatches, AProducerThatDoesNotSendItAgainHearsWhatIsWrong) {
@@ -73,8 +85,38 @@ TEST(RefusedBatches, ADelayedBatchOfAnUnknownProducerIsAcceptedOnlyAsARetry) {
     EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + delay), ErrorCode::NOT_LEADER_OR_FOLLOWER);
     EXPECT_EQ(refused.check(batch(4), std::nullopt, kNow + delay), ErrorCode::NOT_LEADER_OR_FOLLOWER);
     EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + delay), ErrorCode::NONE) << "The producer has given up batch 0.";
+    EXPECT_EQ(refused.check(batch(3), written_up_to(2), kNow + delay), ErrorCode::NONE);
     EXPECT_TRUE(refused.empty());
   }
+}
+
+ProducerBatch batch_on(MonoTime connected_at, int32_t sequence) {
+  ProducerBatch sent = batch(sequence);
+  sent.connected_at = connected_at;
+  return sent;
+}
+
+// The client has sent batches 0 to 2 on a connection that it abandoned, and again on its current one.
+TEST(RefusedBatches, ACopyOnAnotherConnectionIsNoRetry) {
+  constexpr MonoTime kAbandoned{1}, kCurrent{2};
+  for (const int32_t last_late : {1, 2}) {
+    RefusedBatches refused;
+    MonoTime now = kNow;
+    for (const MonoTime connection : {kAbandoned, kCurrent}) refused.refuse(batch_on(connection, 0), ErrorCode::KAFKA_STORAGE_ERROR, now);
+    for (int32_t sequence = 1; sequence <= last_late; ++sequence) {
+      now = now + Duration::seconds(31);
+      EXPECT_NE(refused.check(batch_on(kAbandoned, sequence), std::nullopt, now), ErrorCode::NONE);
+    }
+    for (const int32_t sequence : {1, 2}) EXPECT_NE(refused.check(batch_on(kCurrent, sequence), std::nullopt, now), ErrorCode::NONE) << sequence;
+    EXPECT_EQ(refused.check(batch_on(kCurrent, 0), std::nullopt, now), ErrorCode::NONE);
+  }
+}
+
+TEST(RefusedBatches, AClientMayReconnectForItsRetry) {
+  RefusedBatches refused;
+  refused.refuse(batch_on(MonoTime{1}, 5), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
+  const MonoTime later = kNow + Duration::millis(1);
+  EXPECT_EQ(refused.check(batch_on(later, 5), std::nullopt, later), ErrorCode::NONE);
 }
 
 // Refused by a broker that did not lead, taken by the one that did; then the first leads.
@@ -116,7 +158,7 @@ TEST(RefusedBatches, BeyondTheLimitNoUnknownProducerSkipsItsFirstBatch) {
 
   const MonoTime later = kNow + Duration::seconds(31);
   EXPECT_EQ(refused.check(batch(2, 0, 0), std::nullopt, later), ErrorCode::NOT_LEADER_OR_FOLLOWER);
-  for (int checks = 0; checks < 2; ++checks) EXPECT_EQ(refused.check(batch(2, 0, 0), std::nullopt, later), ErrorCode::NONE) << "This is its retry.";
+  EXPECT_EQ(refused.check(batch(2, 0, 0), std::nullopt, later), ErrorCode::NONE) << "This is its retry.";
   EXPECT_EQ(refused.check(batch(2, 0, kLast), std::nullopt, later + RefusedBatches::kKept + Duration::millis(1)), ErrorCode::NONE);
   EXPECT_TRUE(refused.empty());
 }

@@ -48,6 +48,7 @@ class AppendAdmission {
   Status admit_deletion(const Facts& facts) const;
   // The producer's later batches get the same error until this one is sent again.
   void on_rejected(const Batch& batch, ErrorCode error, MonoTime now);
+  bool has_rejected(ProducerId producer) const { return refused_.contains(producer); }
 
  private:
   Status check_leader(const Facts& facts, bool for_all) const;

@@ -26,7 +26,7 @@ class AppendAdmissionTest : public ::testing::Test {
       {Duration::seconds(30), 3},
       {}};
   Status writable_;
-  const ProducerStates producers_{ProducerStates::Limits()};
+  ProducerStates producers_{ProducerStates::Limits()};
   AppendAdmission::Facts facts_{&leader_, true, false, false, 3, writable_, producers_};
   AppendAdmission admission_{name_};
 };
@@ -67,8 +67,12 @@ TEST_F(AppendAdmissionTest, AFullDiskKeepsItsReserveForCoordinatorsAndControlBat
 TEST_F(AppendAdmissionTest, NoBatchOvertakesOneThatABacklogRejected) {
   EXPECT_EQ(admission_.admit_to_queue(facts_, false, true, batch(0), {}).status.code(),
             ErrorCode::KAFKA_STORAGE_ERROR);
-  expect(ErrorCode::KAFKA_STORAGE_ERROR, false, batch(1));
+  EXPECT_TRUE(admission_.admit_to_queue(facts_, false, false, batch(0), {}).status)
+      << "A late copy passes the first stage, and is then overtaken.";
+  EXPECT_EQ(admission_.admit_to_log(facts_, false, true, batch(1), {}).status.code(),
+            ErrorCode::KAFKA_STORAGE_ERROR);
   expect(ErrorCode::NONE, false, batch(0));
+  producers_.apply(batch(0));
   expect(ErrorCode::NONE, false, batch(1));
 }
 

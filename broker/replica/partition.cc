@@ -277,6 +277,11 @@ LogConfigPtr PartitionMonitor::config() const {
 
 // --- Produce
 
+static std::optional<ProducerBatch> idempotent_batch_of(const Partition::Append& append) {
+  if (append.origin != AppendOrigin::CLIENT) return std::nullopt;
+  return idempotent_batch(append.batch.view(), append.guard.sender.connected_at);
+}
+
 Result<Partition::AppendPermit> PartitionMonitor::permit_append(int16_t acks, const std::optional<ProducerBatch>& batch, bool is_backlogged,
                                                                 const std::optional<ProducerBatch>& rejected_early) {
   StateLock lock(*log_->mutex);
@@ -325,7 +330,7 @@ void PartitionMonitor::append_together(std::span<Append* const> appends) {
       for (Append* const each : appends) {
         if (!each->result || each->result->result.last_offset < log.log_end()) continue;
         each->result = Error{code, written.error().message};
-        if (each->origin == AppendOrigin::CLIENT) admission_.on_rejected(idempotent_batch(each->batch.view()), code, surroundings_.clock.now());
+        admission_.on_rejected(idempotent_batch_of(*each), code, surroundings_.clock.now());
       }
     }
     if (!leading()) {
@@ -368,19 +373,23 @@ void PartitionMonitor::on_log_grown(Afterwards& after) {
 }
 
 Result<Partition::Appended> PartitionMonitor::add(Append& append, WallTime now, AppendRun& run) {
-  const auto idempotent = append.origin == AppendOrigin::CLIENT ? idempotent_batch(append.batch.view()) : std::nullopt;
+  const auto idempotent = idempotent_batch_of(append);
   const bool for_all = append.on_done && append.terms.ack_when == AckWhen::committed;
+  const auto write_run = [&]() REQUIRES(*log_->mutex) {
+    const Status status = log_->log->write(run, now);
+    if (status.code() == ErrorCode::KAFKA_STORAGE_ERROR) admission_.on_rejected(idempotent, status.code(), surroundings_.clock.now());
+    return status;
+  };
+  if (idempotent && admission_.has_rejected(idempotent->producer_id)) {
+    // The run may have the retry, which the producer's state does not include yet.
+    if (const Status status = write_run(); !status) return status.error();
+  }
   AppendAdmission::Facts facts = admission_facts(append.permitted);
   facts.passes_fence = !facts.writable && !mirror_.is_mirror && append.batch.view().is_control() && guard_on("M3");
   const auto verdict = admission_.admit_to_log(facts, for_all, append.origin == AppendOrigin::CLIENT, idempotent,
                                                idempotent ? surroundings_.clock.now() : MonoTime());
   append.lacks_space = verdict.lacks_space;
   if (!verdict.status) return verdict.status.error();
-  const auto write_run = [&]() REQUIRES(*log_->mutex) {
-    const Status status = log_->log->write(run, now);
-    if (status.code() == ErrorCode::KAFKA_STORAGE_ERROR) admission_.on_rejected(idempotent, status.code(), surroundings_.clock.now());
-    return status;
-  };
   if (append.batch.view().is_transactional()) {
     // The fence must know whether a batch of the run has opened the transaction.
     if (const Status status = write_run(); !status) return status.error();

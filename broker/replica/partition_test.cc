@@ -389,6 +389,20 @@ TEST(PartitionTest, BatchesBehindARefusedOneOfTheSameAppendAreRefused) {
   for (const Partition::Append& each : appends) EXPECT_EQ(each.result.code(), ErrorCode::NOT_ENOUGH_REPLICAS);
 }
 
+TEST(PartitionTest, TheRetryOfAFirstBatchAndItsSuccessorPassInOneAppend) {
+  ReplicasOnMemory broker(with_min_isr(2));
+  ASSERT_EQ(broker.become(kOne, 0, {kOne}), ErrorCode::NONE);
+  ASSERT_EQ(produce_sequence(broker, 0).code(), ErrorCode::NOT_ENOUGH_REPLICAS);
+  std::vector<Partition::Append> appends;
+  for (const int32_t sequence : {0, 1}) {
+    auto batch = testing::batch_of({.producer_id = ProducerId(9), .producer_epoch = ProducerEpoch(0), .base_sequence = sequence});
+    appends.push_back({testing::to_append(std::move(batch)), LeaderEpoch(0)});
+  }
+  Partition::Append* const both[] = {&appends[0], &appends[1]};
+  broker.partition()->append_together(both);
+  for (const Partition::Append& each : appends) EXPECT_EQ(each.result.code(), ErrorCode::NONE);
+}
+
 TEST(PartitionTest, OfSeveralBatchesNoneIsSaidToBeMissingAfterAFailedWrite) {
   ReplicasOnMemory broker;
   ASSERT_EQ(broker.become(kOne, 0, {kOne}), ErrorCode::NONE);
