@@ -39,9 +39,16 @@ Replicas SuspectedReplicas::leaving(const TopicPartition& tp, const LeaderAndIsr
     return {};
   const std::optional<int32_t> needed = guard_on("W3") ? minimum(tp, state) : 1;
   if (!needed) return {};
+  // A live suspect may be the only successor of a leader whose failure is not reported yet. If that
+  // leader is alive and cannot reach it, a report of the cut follows. A Kafka leader sends none.
+  const LiveBroker* const leader = picture_.broker(state.leader);
+  const auto awaits_report = [&](BrokerId id) {
+    return leader != nullptr && leader->view.has_heartbeats &&
+           can_fetch(picture_, id, tp, state.leader) && !is_cut(picture_, state.leader, id);
+  };
   Replicas found = state.isr;
   std::erase_if(found, [&](BrokerId id) {
-    return id == state.leader || !is_impaired(picture_, id, tp, state.leader);
+    return id == state.leader || !is_impaired(picture_, id, tp, state.leader) || awaits_report(id);
   });
   // A suspect that may still fetch is the last to leave. It stays if it is the last follower,
   // because the leader may have failed too without being reported yet.

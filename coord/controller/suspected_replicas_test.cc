@@ -127,6 +127,20 @@ TEST_F(SuspectedReplicasTest, TheLastFollowerStaysWhileItMayFetch) {
   EXPECT_EQ(state_if(false, false), "leader 2 epoch 2 isr 2");
 }
 
+TEST_F(SuspectedReplicasTest, ALiveSuspectStaysUntilItsLeaderReportsIt) {
+  std::vector<LiveBroker> brokers = live_brokers();
+  for (LiveBroker& each : brokers) each.view.has_heartbeats = true;
+  handle(BrokersChanged{brokers});
+  report_minimum(1);
+  const BrokerId leader(2), follower(4);
+  Suspicions suspicions{{{follower, {.epoch = registered.at(follower), .is_alive = true}}}};
+  handle(SuspicionsChanged{suspicions});
+  EXPECT_EQ(now(), "leader 2 epoch 0 isr 2,3,4");
+  suspicions.cuts.insert({leader, follower});
+  handle(SuspicionsChanged{suspicions});
+  EXPECT_EQ(now(), "leader 2 epoch 1 isr 2,3");
+}
+
 TEST_F(SuspectedReplicasTest, W3TheIsrKeepsMinInsyncReplicas) {
   report_minimum(2);
   suspect({2, 3});
