@@ -66,13 +66,24 @@ std::optional<Error> why_not_to_grow(std::string_view name) {
                    "committed offsets would no longer be found."};
 }
 
+void answer_not_controller(CallPtr call, const CreatePartitionsRequest& request) {
+  CreatePartitionsResponse response;
+  std::vector<TopicResult> results;
+  std::map<std::string_view, bool> told;
+  for (const Wanted& topic : request.topics)
+    if (told.try_emplace(topic.name, true).second) results.push_back({topic.name, ErrorCode::NOT_CONTROLLER, std::nullopt});
+  response.results = results;
+  reply(std::move(call), response);
+}
+
 // A request until it is answered. Lives on the loop of coordination.
 class Growth {
  public:
   Growth(const Parts& parts, const MutationQuota& quota, CallPtr call, Decoded<CreatePartitionsRequest> decoded)
       : parts_(parts), quota_(quota), call_(std::move(call)), decoded_(std::move(decoded)) {}
 
-  static void run(const std::shared_ptr<Growth>& self) {
+  static void run(const std::shared_ptr<Growth>& self, ErrorCode readiness) {
+    if (readiness != ErrorCode::NONE) return answer_not_controller(std::move(self->call_), self->decoded_.request);
     std::map<std::string_view, int> times;
     for (const Wanted& topic : self->decoded_.request.topics) ++times[topic.name];
     for (const Wanted& topic : self->decoded_.request.topics) {
@@ -179,23 +190,13 @@ class Growth {
   std::vector<Item> items_;  // one for each name
 };
 
-void answer_not_controller(CallPtr call, const CreatePartitionsRequest& request) {
-  CreatePartitionsResponse response;
-  std::vector<TopicResult> results;
-  std::map<std::string_view, bool> told;
-  for (const Wanted& topic : request.topics)
-    if (told.try_emplace(topic.name, true).second) results.push_back({topic.name, ErrorCode::NOT_CONTROLLER, std::nullopt});
-  response.results = results;
-  reply(std::move(call), response);
-}
-
 void handle(CallPtr call, Decoded<CreatePartitionsRequest> decoded, ViewHolder& view, ControllerRunner& controller, Loop& coordination,
             ZookeeperSession& session, TopicCreator& topic_creator, ClientQuotas& quotas, ReplicaTable& replicas, const Access& access) {
   const Parts parts{view, controller, coordination, session, topic_creator.placer(), replicas.mirrors(), access, requester_of(*call)};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto growth = std::make_shared<Growth>(parts, quota, std::move(call), std::move(decoded));
-  parts.coordination.post([growth] { Growth::run(growth); });
+  controller.when_brokers_known([growth](ErrorCode code) { Growth::run(growth, code); });
 }
 
 }  // namespace

@@ -73,13 +73,26 @@ WantedTopic wanted_of(const Wanted& asked) {
   return topic;
 }
 
+void answer_not_controller(CallPtr call, const CreateTopicsRequest& request) {
+  CreateTopicsResponse response;
+  std::vector<TopicResult> results;
+  for (const Wanted& topic : request.topics) {
+    TopicResult& result = results.emplace_back();
+    result.name = topic.name;
+    result.error_code = ErrorCode::NOT_CONTROLLER;
+  }
+  response.topics = results;
+  reply(std::move(call), response);
+}
+
 // A request until it is answered. Lives on the loop of coordination; the answer is put together on the pool.
 class Creation {
  public:
   Creation(const Parts& parts, const MutationQuota& quota, CallPtr call, Decoded<CreateTopicsRequest> decoded)
       : parts_(parts), quota_(quota), call_(std::move(call)), decoded_(std::move(decoded)), items_(decoded_.request.topics.size()) {}
 
-  static void run(const std::shared_ptr<Creation>& self) {
+  static void run(const std::shared_ptr<Creation>& self, ErrorCode readiness) {
+    if (readiness != ErrorCode::NONE) return answer_not_controller(std::move(self->call_), self->decoded_.request);
     self->plan();
     const auto gathering = Gathering::begin(self->parts_.coordination, [self] { self->parts_.pool.run([self] { self->answer(); }); });
     // Two names of one request may collide: those that could are created one after another.
@@ -271,18 +284,6 @@ class Creation {
   std::set<TopicId> restored_ids_;
 };
 
-void answer_not_controller(CallPtr call, const CreateTopicsRequest& request) {
-  CreateTopicsResponse response;
-  std::vector<TopicResult> results;
-  for (const Wanted& topic : request.topics) {
-    TopicResult& result = results.emplace_back();
-    result.name = topic.name;
-    result.error_code = ErrorCode::NOT_CONTROLLER;
-  }
-  response.topics = results;
-  reply(std::move(call), response);
-}
-
 void handle(CallPtr call, Decoded<CreateTopicsRequest> decoded, const Configuration& configuration, ViewHolder& view, ControllerRunner& controller,
             Loop& coordination, Pool& pool, TopicCreator& topic_creator, ClientQuotas& quotas, const Kafka4Features& kafka4,
             const Access& access) {
@@ -290,7 +291,7 @@ void handle(CallPtr call, Decoded<CreateTopicsRequest> decoded, const Configurat
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);
   auto creation = std::make_shared<Creation>(parts, quota, std::move(call), std::move(decoded));
-  parts.coordination.post([creation] { Creation::run(creation); });
+  controller.when_brokers_known([creation](ErrorCode code) { Creation::run(creation, code); });
 }
 
 }  // namespace

@@ -16,6 +16,7 @@ class ControllerSubsystem final : public Subsystem {
 
   // Called before the broker registers. It stands for election after each registration.
   void join_election() { runner_.start(); }
+  void on_listeners_closing() { runner_.on_listeners_closing(); }
   // Called right before the session is closed, and not in stop(): /controller names this broker
   // until the session ends, so the cluster would have no controller while the logs are flushed.
   void resign() { runner_.stop(); }

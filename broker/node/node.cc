@@ -145,8 +145,10 @@ void Node::stop(Task stopped) {
 
 void Node::stop_serving(Task done) {
   if (!listeners_.has_listened()) return done();
-  subsystems_->drain(
-      [this, done = std::move(done)]() mutable { listeners_.close(std::move(done)); });
+  subsystems_->drain([this, done = std::move(done)]() mutable {
+    if (controller_ != nullptr) controller_->on_listeners_closing();
+    listeners_.close(std::move(done));
+  });
 }
 
 void Node::stop_and_close(Task done) {

@@ -62,6 +62,12 @@ void ControllerRunner::allocate_producer_ids(BrokerId broker, BrokerEpoch broker
   });
 }
 
+void ControllerRunner::on_listeners_closing() { shell_->on_listeners_closing(); }
+
+void ControllerRunner::when_brokers_known(Function<void(ErrorCode)> done) {
+  shell_->loop().post([shell = shell_, done = std::move(done)]() mutable { shell->when_brokers_known(std::move(done)); });
+}
+
 void ControllerRunner::when_topic_led(std::string topic, size_t partitions, Duration timeout, Function<void(ErrorCode)> done) {
   shell_->loop().post([shell = shell_, topic = std::move(topic), partitions, timeout, done = std::move(done)]() mutable {
     shell->when_topic_led(std::move(topic), partitions, timeout, std::move(done));

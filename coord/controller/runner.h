@@ -66,6 +66,8 @@ class ControllerRunner {
   void on_registered();
   // On the loop. No election, no more decisions; callers that wait are answered NOT_CONTROLLER. /controller stays until the session is closed.
   void stop();
+  // On the loop. This broker's view will not change any more, so requests that wait for it get NOT_CONTROLLER and do not delay the shutdown.
+  void on_listeners_closing();
 
   // Any thread. True from the election until the resignation, also while the new controller still reads.
   bool is_active() const { return published_->active.load(std::memory_order_acquire); }
@@ -127,6 +129,10 @@ class ControllerRunner {
   // The next block of producer ids for a broker.
   void allocate_producer_ids(BrokerId broker, BrokerEpoch broker_epoch, Function<void(Result<ProducerIdRange>)> answered);
 
+  // Call this before placing replicas. A broker accepts connections as soon as it has registered, a little before the view has it. `done` gets
+  // NONE when the view has all brokers that are registered now, or after kNewBrokerWait.
+  static constexpr Duration kNewBrokerWait = Duration::seconds(1);
+  void when_brokers_known(Function<void(ErrorCode)> done);
   // CreateTopics, CreatePartitions: NONE when this broker's view, which is what its clients are told, shows a leader for each of the topic's
   // partitions, and at least `partitions` of them; REQUEST_TIMED_OUT after the time-out.
   void when_topic_led(std::string topic, size_t partitions, Duration timeout, Function<void(ErrorCode)> done);

@@ -112,6 +112,46 @@ TEST_F(ThreeBrokers, NewTopicIsWrittenFencedAndTold) {
   EXPECT_NE(std::find(sent.begin(), sent.end(), "1->2 metadata u-0=3 u-1=1"), sent.end());
 }
 
+TEST_F(ThreeBrokers, PlacementWaitsForABrokerThatHasJustRegistered) {
+  znodes::Broker broker;
+  broker.endpoints = {Endpoint{"PLAINTEXT", "host4", 9092, 0}};
+  std::optional<size_t> known;
+  const auto ask = [&] {
+    known.reset();
+    nodes[1]->runner.when_brokers_known([&](ErrorCode code) {
+      EXPECT_EQ(code, ErrorCode::NONE);
+      known = nodes[1]->view.get()->brokers().size();
+    });
+  };
+  ask();
+  zookeeper.put(znodes::broker_path(BrokerId(4)), znodes::encode(broker));
+  loop.run_ready();
+  EXPECT_EQ(known, 4U);
+
+  zookeeper.put(znodes::broker_path(BrokerId(5)), "damaged");
+  ask();
+  loop.run_ready();
+  EXPECT_FALSE(known);
+  loop.advance(ControllerRunner::kNewBrokerWait);
+  EXPECT_EQ(known, 4U);
+}
+
+TEST_F(ThreeBrokers, NoRequestWaitsForTheViewOnceTheListenersClose) {
+  ControllerRunner& runner = nodes[1]->runner;
+  zookeeper.put(znodes::broker_path(BrokerId(5)), "damaged");
+  std::vector<ErrorCode> codes;
+  const auto ask = [&] {
+    runner.when_brokers_known([&](ErrorCode code) { codes.push_back(code); });
+    runner.when_topic_led("never", 1, Duration::seconds(30), [&](ErrorCode code) { codes.push_back(code); });
+    loop.run_ready();
+  };
+  ask();
+  EXPECT_TRUE(codes.empty());
+  runner.on_listeners_closing();
+  ask();
+  EXPECT_EQ(codes, std::vector(4, ErrorCode::NOT_CONTROLLER));
+}
+
 TEST_F(ThreeBrokers, WaitingForATopicEnds) {
   std::optional<ErrorCode> led;
   nodes[1]->runner.when_topic_led("never", 1, Duration::millis(300), [&](ErrorCode code) { led = code; });

@@ -36,6 +36,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void start();
   void stop();
   void stop_without_callbacks();
+  void on_listeners_closing();
   void stand_for_election();
   void refuse_through(Function<void(std::string)> refused) { refused_ = std::move(refused); }
   void tell_times_through(Function<void(Duration)> told) { brokers_dealt_with_ = std::move(told); }
@@ -55,6 +56,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
                           Function<void(Result<std::map<TopicPartition, Assignment>>)> answered);
   void elect_leaders(ElectionType type, std::vector<TopicPartition> partitions, Duration timeout, Function<void(Result<PartitionOutcomes>)> answered);
   void allocate_producer_ids(BrokerId broker, BrokerEpoch broker_epoch, Function<void(Result<ProducerIdRange>)> answered);
+  void when_brokers_known(Function<void(ErrorCode)> done);
   void when_topic_led(std::string topic, size_t partitions, Duration timeout, Function<void(ErrorCode)> done);
   void when_topic_deleted(std::string topic, Duration timeout, Function<void(ErrorCode)> done);
   void unclean_election_enabled(std::optional<std::string> topic);
@@ -230,6 +232,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   std::optional<Effects> prepared_;  // writes that wait for PrepareLeaderChange responses
   Scope preparation_{ports_.loop};
   bool running_ = false;
+  bool is_view_final_ = false;  // The listeners are closed, so no UpdateMetadata request can arrive.
   bool registered_ = false;  // in this session: may stand for election
 
   // A term ends with every expiry, resignation and new election; what was begun in one before is ignored.

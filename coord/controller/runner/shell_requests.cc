@@ -7,6 +7,7 @@
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/log.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka {
 namespace {
@@ -41,6 +42,7 @@ void ControllerRunner::Shell::answer(Effects& effects) {
 }
 
 void ControllerRunner::Shell::await_change(Duration timeout, Function<bool()> is_in_view, Function<void(ErrorCode)> done) {
+  if (is_view_final_ && !is_in_view()) return done(ErrorCode::NOT_CONTROLLER);
   const MonoTime deadline = ports_.loop.now() + timeout;
   waits_.wait(timeout, std::move(is_in_view), [this, deadline, done = std::move(done)](ErrorCode code) mutable {
     if (code != ErrorCode::NONE) return done(code);
@@ -89,8 +91,17 @@ void ControllerRunner::Shell::alter_reassignments(std::vector<ReassignRequest> r
                                                   Function<void(Result<PartitionOutcomes>)> answered) {
   // The balancer passes no timeout, because it does not wait for the brokers.
   const bool may_postpone_metadata = timeout <= Duration();
-  ask<PartitionOutcomes, Result<PartitionOutcomes>>(ReassignmentsRequested{std::move(requests), may_postpone_metadata}, &Effects::reassign_answer,
-                                                    after_propagation(timeout, std::move(answered)), not_controller());
+  const ClusterViewPtr view = ports_.view.get();
+  const bool are_targets_live = std::ranges::all_of(requests, [&](const ReassignRequest& each) {
+    return !each.target || std::ranges::all_of(*each.target, [&](BrokerId id) { return view->is_live(id); });
+  });
+  auto request = [this, event = ReassignmentsRequested{std::move(requests), may_postpone_metadata},
+                  answered = after_propagation(timeout, std::move(answered))](ErrorCode code) mutable {
+    if (code != ErrorCode::NONE) return answered(not_controller());
+    ask<PartitionOutcomes, Result<PartitionOutcomes>>(std::move(event), &Effects::reassign_answer, std::move(answered), not_controller());
+  };
+  if (are_targets_live || may_postpone_metadata) return request(ErrorCode::NONE);
+  when_brokers_known(std::move(request));
 }
 
 void ControllerRunner::Shell::list_reassignments(std::optional<std::vector<TopicPartition>> partitions, Duration timeout,
@@ -208,6 +219,34 @@ ControllerCounts ControllerRunner::Shell::counts() {
   counts.unclean_leader_elections += unclean_leader_elections_;
   counts.queued_events = waiting_.size();
   return counts;
+}
+
+void ControllerRunner::Shell::on_listeners_closing() {
+  is_view_final_ = true;
+  waits_.end_all(ErrorCode::NOT_CONTROLLER);
+}
+
+void ControllerRunner::Shell::when_brokers_known(Function<void(ErrorCode)> done) {
+  if (!is_active() || is_view_final_) return done(ErrorCode::NOT_CONTROLLER);
+  const auto registered = std::make_shared<std::optional<std::vector<std::string>>>();
+  ports_.session.get_children(std::string(znodes::kBrokerIds), Watch::no,
+                              in_term([registered](Shell& self, ZkOutcome, std::vector<std::string> names, const ZnodeStat&) {
+                                *registered = std::move(names);
+                                self.waits_.look();
+                              }));
+  auto is_over = [this, registered] {
+    if (!is_active()) return true;
+    if (!*registered) return false;
+    const ClusterViewPtr now = ports_.view.get();
+    return std::ranges::all_of(**registered, [&](const std::string& name) {
+      const std::optional<int32_t> id = number_in<int32_t>(name);
+      return !id || now->is_live(BrokerId(*id));
+    });
+  };
+  // The controller never adds a broker whose registration it cannot parse, so a timeout is no error.
+  waits_.wait(kNewBrokerWait, std::move(is_over), [this, done = std::move(done)](ErrorCode) mutable {
+    done(is_active() && !is_view_final_ ? ErrorCode::NONE : ErrorCode::NOT_CONTROLLER);
+  });
 }
 
 void ControllerRunner::Shell::when_topic_led(std::string topic, size_t partitions, Duration timeout, Function<void(ErrorCode)> done) {
