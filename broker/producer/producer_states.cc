@@ -11,6 +11,8 @@ namespace quokka {
 
 namespace {
 
+constexpr int32_t kLowestSequenceUnknown = -1;
+
 std::string text(ProducerId id, ProducerEpoch epoch) {
   return "producer " + std::to_string(id.value) + " epoch " + std::to_string(epoch.value);
 }
@@ -111,7 +113,7 @@ std::optional<TransactionGuard> ProducerStates::begin_verification(const Produce
     const TransactionGuard guard{next_guard_++};
     // An earlier batch of this producer may have failed without an entry.
     const bool may_follow_omitted = verification_omitted_at_ && now.ms - verification_omitted_at_->ms <= RefusedBatches::kKept.to_millis();
-    verifications_.emplace(batch.producer_id, Verification{guard, batch.producer_epoch, may_follow_omitted ? 0 : batch.base_sequence, now});
+    verifications_.emplace(batch.producer_id, Verification{guard, batch.producer_epoch, may_follow_omitted ? kLowestSequenceUnknown : batch.base_sequence, now});
     return guard;
   }
   Verification& known = found->second;
@@ -132,7 +134,11 @@ Status ProducerStates::check_guard(const ProducerBatch& batch, AppendOrigin orig
   if (found == verifications_.end() || found->second.guard.number != guard.number)
     return Error{ErrorCode::INVALID_TXN_STATE, who() + " has no ongoing transaction that the transaction coordinator has verified"};
   // A known producer has its sequence numbers checked, and its lowest one may be that of a late duplicate.
-  if (guard_on("H50 b") && origin == AppendOrigin::CLIENT && find_producer(batch.producer_id) == nullptr && batch.base_sequence > found->second.lowest_sequence)
+  if (!guard_on("H50 b") || origin != AppendOrigin::CLIENT || find_producer(batch.producer_id) != nullptr || batch.base_sequence == 0) return {};
+  // This error makes the client abort its transaction and bump its epoch.
+  if (found->second.lowest_sequence == kLowestSequenceUnknown)
+    return Error{ErrorCode::UNKNOWN_PRODUCER_ID, who() + " is unknown, and an earlier batch of it may be missing. Abort the transaction and try again"};
+  if (batch.base_sequence > found->second.lowest_sequence)
     return Error{ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER, "out of order sequence number: " + who() + " sent " + std::to_string(batch.base_sequence) +
                                                               ", but the earlier " + std::to_string(found->second.lowest_sequence) +
                                                               " was not appended"};

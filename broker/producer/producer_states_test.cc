@@ -270,7 +270,7 @@ TEST(ProducerStates, ABatchDoesNotOvertakeOneWhoseVerificationFoundTheTableFull)
   const ProducerBatch first = batch(0, 10, 1, kEpoch, true), second = batch(1, 11, 1, kEpoch, true);
   ASSERT_TRUE(states.begin_verification(first, {359'000}));
   const TransactionGuard guard = *states.begin_verification(second, {361'000});
-  EXPECT_EQ(states.check(second, AppendOrigin::CLIENT, guard).code(), ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER);
+  EXPECT_EQ(states.check(second, AppendOrigin::CLIENT, guard).code(), ErrorCode::UNKNOWN_PRODUCER_ID);
   EXPECT_TRUE(states.check(first, AppendOrigin::CLIENT, guard).ok());
 }
 

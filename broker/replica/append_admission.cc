@@ -22,10 +22,7 @@ AppendAdmission::Verdict AppendAdmission::admit_to_queue(const Facts& facts, boo
     on_rejected(batch, status.code(), now);
     return {status};
   }
-  // The first batch of an unknown producer may be in the queue already.
-  if (batch && !refused_.empty() && facts.producers.find(batch->producer_id)) {
-    if (const Status status = check_order(facts, batch, now); !status) return {status};
-  }
+  // Only admit_to_log() checks the order, because earlier batches may still be in the queue.
   if (!is_backlogged) return {};
   const Error error{ErrorCode::KAFKA_STORAGE_ERROR,
                     "too much data of " + name_.str() + " waits for a write or an upload"};

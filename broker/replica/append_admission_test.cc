@@ -73,6 +73,8 @@ TEST_F(AppendAdmissionTest, NoBatchOvertakesOneThatABacklogRejected) {
             ErrorCode::KAFKA_STORAGE_ERROR);
   expect(ErrorCode::NONE, false, batch(0));
   producers_.apply(batch(0));
+  EXPECT_TRUE(admission_.admit_to_queue(facts_, false, false, batch(2), {}).status)
+      << "Batch 1 may still be in the queue.";
   expect(ErrorCode::NONE, false, batch(1));
 }
 
