@@ -22,12 +22,15 @@ void RefusedBatches::refuse(const ProducerBatch& batch, ErrorCode error, MonoTim
     return;
   }
   if (found != refused_.end()) {
-    const Refused& first = found->second;
+    Refused& first = found->second;
     if (batch.producer_epoch < first.producer_epoch) return;
     const bool follows_first = batch.producer_epoch == first.producer_epoch && is_later_sequence(batch.base_sequence, first.base_sequence);
-    if (follows_first && now - first.at <= kRemembered) return;
+    if (follows_first && now - first.at <= kRemembered) {
+      if (is_later_sequence(batch.base_sequence, first.last_base_sequence)) first.last_base_sequence = batch.base_sequence;
+      return;
+    }
   }
-  refused_.insert_or_assign(batch.producer_id, Refused{batch.producer_epoch, batch.base_sequence, error, now, batch.connected_at});
+  refused_.insert_or_assign(batch.producer_id, Refused{batch.producer_epoch, batch.base_sequence, error, now, batch.connected_at, batch.base_sequence});
 }
 
 ErrorCode RefusedBatches::reject_once(const ProducerBatch& batch, MonoTime now) {
@@ -46,8 +49,8 @@ ErrorCode RefusedBatches::check(const ProducerBatch& batch, const std::optional<
 
 ErrorCode RefusedBatches::check_known(const ProducerBatch& batch, const ProducerEntry& written, const Refused& first, MonoTime now) {
   const bool has_expired = now - first.at > kRemembered;
-  // Only the first rejected batch is remembered. If the log has it but this batch skips a sequence, the skipped batch was probably rejected too, so
-  // this one gets the retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
+  // If the log has the first rejected batch but this batch skips a sequence, the skipped batch was probably rejected too, so this one gets the
+  // retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
   const bool leaves_gap = written.producer_epoch == batch.producer_epoch && skips_sequence(written.last_sequence, batch.base_sequence);
   // The log will reject this batch. The entry stays, because the producer's state may expire before its next one.
   if (has_expired && leaves_gap) return ErrorCode::NONE;
@@ -56,7 +59,10 @@ ErrorCode RefusedBatches::check_known(const ProducerBatch& batch, const Producer
                           (written.producer_epoch == first.producer_epoch && written.last_sequence >= 0 &&
                            !is_later_sequence(first.base_sequence, written.last_sequence));
   if (is_over || (guard_on("A5 b") && is_written && !leaves_gap)) {
-    refused_.erase(batch.producer_id);
+    if (batch.producer_epoch == first.producer_epoch && is_later_sequence(first.last_base_sequence, batch.base_sequence))
+      refused_.at(batch.producer_id).at = now;  // The producer is still resending, so the rest gets the full time.
+    else
+      refused_.erase(batch.producer_id);
     return ErrorCode::NONE;
   }
   return guard_on("A5 c") && is_later_sequence(batch.base_sequence, first.base_sequence) ? first.error : ErrorCode::NONE;

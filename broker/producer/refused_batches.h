@@ -28,7 +28,7 @@ class RefusedBatches {
   // `error`: one that clients answer by sending the batch again.
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);
   // Returns the error for `batch` if an earlier batch is missing, and otherwise NONE. `written` is the state of the producer in the log. The entry
-  // of a known producer is removed when its batch is resent, or when the log has it.
+  // of a known producer is removed when the last rejected batch is resent, or when the log has it.
   //
   // The log accepts any sequence of an unknown producer, and librdkafka then reports the earlier batches as delivered too. If an earlier batch may
   // be missing, this class therefore rejects the batch once, and accepts its retry on the same connection or on one opened afterwards: a client
@@ -45,6 +45,7 @@ class RefusedBatches {
     ErrorCode error;
     MonoTime at;
     MonoTime connected_at;
+    int32_t last_base_sequence;  // A later batch can be rejected while the retry of the first one is queued.
   };
   void remove_expired(MonoTime now);
   ErrorCode check_known(const ProducerBatch& batch, const ProducerEntry& written, const Refused& first, MonoTime now);

@@ -148,6 +148,21 @@ TEST(RefusedBatches, ALaterRefusedBatchIsAwaitedWhenTheLogHasOnlyTheFirst) {
   EXPECT_TRUE(refused.empty());
 }
 
+// A backlog comes and goes. Each retry waits in the queue while the batch behind it is rejected. This lasts longer than kRemembered.
+TEST(RefusedBatches, ABatchRejectedBehindAQueuedRetryIsAwaitedToo) {
+  RefusedBatches refused;
+  MonoTime now = kNow;
+  refused.refuse(batch(10), ErrorCode::KAFKA_STORAGE_ERROR, now);
+  for (int32_t retry = 10; retry < 15; ++retry) {
+    now = now + Duration::seconds(14);
+    refused.refuse(batch(retry + 1), ErrorCode::KAFKA_STORAGE_ERROR, now);
+    EXPECT_EQ(refused.check(batch(retry), written_up_to(retry - 1), now), ErrorCode::NONE);
+    EXPECT_EQ(refused.check(batch(retry + 2), written_up_to(retry), now + Duration::seconds(5)), ErrorCode::KAFKA_STORAGE_ERROR) << retry;
+  }
+  EXPECT_EQ(refused.check(batch(15), written_up_to(14), now + Duration::seconds(6)), ErrorCode::NONE);
+  EXPECT_TRUE(refused.empty());
+}
+
 TEST(RefusedBatches, BeyondTheLimitNoUnknownProducerSkipsItsFirstBatch) {
   constexpr auto kLast = static_cast<int64_t>(RefusedBatches::kProducersMax);
   RefusedBatches refused;
