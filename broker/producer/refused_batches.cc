@@ -2,6 +2,7 @@
 
 #include "broker/producer/sequences.h"
 #include "protocol/base/guard.h"
+#include "protocol/records/record_batch.h"
 
 namespace quokka {
 
@@ -47,6 +48,20 @@ ErrorCode RefusedBatches::check(const ProducerBatch& batch, const std::optional<
   return written ? check_known(batch, *written, first, now) : check_unknown(batch, first, now);
 }
 
+// Moves the entry to the next missing batch after `accepted`, or removes it if no rejected batch is missing.
+void RefusedBatches::advance(const ProducerBatch& accepted, const ProducerEntry& written, MonoTime now) {
+  Refused& entry = refused_.at(accepted.producer_id);
+  const bool log_is_ahead = written.producer_epoch == accepted.producer_epoch && written.last_sequence >= 0 &&
+                            is_later_sequence(written.last_sequence, accepted.last_sequence);
+  const int32_t last = log_is_ahead ? written.last_sequence : accepted.last_sequence;
+  if (accepted.producer_epoch == entry.producer_epoch && is_later_sequence(entry.last_base_sequence, last)) {
+    entry.base_sequence = sequence_add(last, 1);
+    entry.at = now;
+  } else {
+    refused_.erase(accepted.producer_id);
+  }
+}
+
 ErrorCode RefusedBatches::check_known(const ProducerBatch& batch, const ProducerEntry& written, const Refused& first, MonoTime now) {
   const bool has_expired = now - first.at > kRemembered;
   // If the log has the first rejected batch but this batch skips a sequence, the skipped batch was probably rejected too, so this one gets the
@@ -59,10 +74,7 @@ ErrorCode RefusedBatches::check_known(const ProducerBatch& batch, const Producer
                           (written.producer_epoch == first.producer_epoch && written.last_sequence >= 0 &&
                            !is_later_sequence(first.base_sequence, written.last_sequence));
   if (is_over || (guard_on("A5 b") && is_written && !leaves_gap)) {
-    if (batch.producer_epoch == first.producer_epoch && is_later_sequence(first.last_base_sequence, batch.base_sequence))
-      refused_.at(batch.producer_id).at = now;  // The producer is still resending, so the rest gets the full time.
-    else
-      refused_.erase(batch.producer_id);
+    advance(batch, written, now);
     return ErrorCode::NONE;
   }
   return guard_on("A5 c") && is_later_sequence(batch.base_sequence, first.base_sequence) ? first.error : ErrorCode::NONE;

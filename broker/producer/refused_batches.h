@@ -48,6 +48,7 @@ class RefusedBatches {
     int32_t last_base_sequence;  // A later batch can be rejected while the retry of the first one is queued.
   };
   void remove_expired(MonoTime now);
+  void advance(const ProducerBatch& accepted, const ProducerEntry& written, MonoTime now);
   ErrorCode check_known(const ProducerBatch& batch, const ProducerEntry& written, const Refused& first, MonoTime now);
   ErrorCode check_unknown(const ProducerBatch& batch, const Refused& first, MonoTime now);
   ErrorCode reject_once(const ProducerBatch& batch, MonoTime now);

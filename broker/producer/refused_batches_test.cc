@@ -163,6 +163,16 @@ TEST(RefusedBatches, ABatchRejectedBehindAQueuedRetryIsAwaitedToo) {
   EXPECT_TRUE(refused.empty());
 }
 
+TEST(RefusedBatches, ARejectedRetryOfTheMissingBatchRenewsTheWait) {
+  for (const int32_t written_before : {9, 10}) {
+    RefusedBatches refused;
+    for (const int32_t sequence : {10, 11}) refused.refuse(batch(sequence), ErrorCode::KAFKA_STORAGE_ERROR, kNow);
+    EXPECT_EQ(refused.check(batch(10), written_up_to(written_before), kNow), ErrorCode::NONE);
+    refused.refuse(batch(11), ErrorCode::KAFKA_STORAGE_ERROR, kNow + Duration::seconds(29));
+    EXPECT_EQ(refused.check(batch(12), written_up_to(10), kNow + Duration::seconds(31)), ErrorCode::KAFKA_STORAGE_ERROR);
+  }
+}
+
 TEST(RefusedBatches, BeyondTheLimitNoUnknownProducerSkipsItsFirstBatch) {
   constexpr auto kLast = static_cast<int64_t>(RefusedBatches::kProducersMax);
   RefusedBatches refused;
