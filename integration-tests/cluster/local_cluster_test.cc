@@ -21,8 +21,9 @@ TEST(LocalClusterTest, AnEnsembleOfThreeElectsALeaderAndLosesOne) {
   }
   ASSERT_EQ(leaders, 1);
   cluster.zookeeper(leader).kill();
-  int other = leader % 3 + 1;
-  EXPECT_TRUE(eventually(30'000, [&] { return !cluster.zookeeper_mode(other).empty(); }));
+  // A survivor still reports "follower" just after the kill, and the old leader could win an election that is not over.
+  const int next = leader % 3 + 1, last = next % 3 + 1;
+  ASSERT_TRUE(eventually(30'000, [&] { return cluster.zookeeper_mode(next) == "leader" || cluster.zookeeper_mode(last) == "leader"; }));
   cluster.start_zookeeper(leader);
   cluster.wait_for_zookeeper(leader);
   EXPECT_EQ(cluster.zookeeper_mode(leader), "follower");
