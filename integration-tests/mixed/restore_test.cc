@@ -21,10 +21,13 @@ class MixedRestoreTest : public testing::Test {
   void SetUp() override {
     const char* tree = std::getenv("QUOKKA_KAFKA_TREE");
     if (tree == nullptr) GTEST_SKIP() << "QUOKKA_KAFKA_TREE is not set. Run make mixed-test.";
-    cluster_.emplace(ClusterOptions{.keys = {{"inter.broker.protocol.version", "2.8"}},
-                                    .start_brokers = false,
-                                    .kafka_brokers = {kKafka},
-                                    .kafka_tree = tree});
+    // Until a Kafka broker has its first metadata, it tries to create a requested topic on no
+    // brokers, and the producer fails with INVALID_REPLICATION_FACTOR.
+    cluster_.emplace(ClusterOptions{
+        .keys = {{"inter.broker.protocol.version", "2.8"}, {"auto.create.topics.enable", "false"}},
+        .start_brokers = false,
+        .kafka_brokers = {kKafka},
+        .kafka_tree = tree});
     znodes_.emplace(cluster_->zookeeper_connect());
     for (const int id : {kAhead, kStale, kKafka}) start(id);
     znodes_->write("/config/topics/ledger", R"({"version":1,"config":{}})");
