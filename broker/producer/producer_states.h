@@ -208,7 +208,9 @@ class ProducerStates {
   std::map<Offset, ProducerId> open_;            // by start
   std::map<Offset, Offset> decided_unreplicated_;  // start -> offset of the marker
   std::map<ProducerId, Verification> verifications_;
-  std::optional<WallTime> verification_omitted_at_;  // The table was full at this time.
+  // When a producer last got no entry, because verifications_ was full. For RefusedBatches::kKept after that, a new entry's batch may not be its
+  // producer's earliest, so an unknown producer must begin at sequence 0.
+  std::optional<WallTime> verification_omitted_at_;
   uint64_t next_guard_ = 1;
   std::optional<Offset> last_reset_;
   bool has_seen_transactions_ = false;

@@ -22,6 +22,7 @@ void RefusedBatches::refuse(const ProducerBatch& batch, ErrorCode error, MonoTim
     forgot_at_ = now;
     return;
   }
+  int32_t resend_from = batch.base_sequence;
   if (found != refused_.end()) {
     Refused& first = found->second;
     if (batch.producer_epoch < first.producer_epoch) return;
@@ -30,8 +31,10 @@ void RefusedBatches::refuse(const ProducerBatch& batch, ErrorCode error, MonoTim
       if (is_later_sequence(batch.base_sequence, first.last_base_sequence)) first.last_base_sequence = batch.base_sequence;
       return;
     }
+    if (follows_first) resend_from = first.resend_from;
   }
-  refused_.insert_or_assign(batch.producer_id, Refused{batch.producer_epoch, batch.base_sequence, error, now, batch.connected_at, batch.base_sequence});
+  refused_.insert_or_assign(batch.producer_id,
+                            Refused{batch.producer_epoch, batch.base_sequence, error, now, batch.connected_at, batch.base_sequence, resend_from});
 }
 
 ErrorCode RefusedBatches::reject_once(const ProducerBatch& batch, MonoTime now) {
@@ -55,7 +58,7 @@ void RefusedBatches::advance(const ProducerBatch& accepted, const ProducerEntry&
                             is_later_sequence(written.last_sequence, accepted.last_sequence);
   const int32_t last = log_is_ahead ? written.last_sequence : accepted.last_sequence;
   if (accepted.producer_epoch == entry.producer_epoch && is_later_sequence(entry.last_base_sequence, last)) {
-    entry.base_sequence = sequence_add(last, 1);
+    entry.base_sequence = entry.resend_from = sequence_add(last, 1);
     entry.at = now;
   } else {
     refused_.erase(accepted.producer_id);
@@ -64,15 +67,18 @@ void RefusedBatches::advance(const ProducerBatch& accepted, const ProducerEntry&
 
 ErrorCode RefusedBatches::check_known(const ProducerBatch& batch, const ProducerEntry& written, const Refused& first, MonoTime now) {
   const bool has_expired = now - first.at > kRemembered;
-  // If the log has the first rejected batch but this batch skips a sequence, the skipped batch was probably rejected too, so this one gets the
-  // retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
   const bool leaves_gap = written.producer_epoch == batch.producer_epoch && skips_sequence(written.last_sequence, batch.base_sequence);
-  // The log will reject this batch. The entry stays, because the producer's state may expire before its next one.
-  if (has_expired && leaves_gap) return ErrorCode::NONE;
+  // The producer has probably abandoned the missing batch, so the log returns OUT_OF_ORDER_SEQUENCE_NUMBER. The entry stays, because the log would
+  // accept any sequence if the producer's state expired.
+  if (leaves_gap && first.awaits(batch)) return ErrorCode::NONE;
+  // This batch may have been throttled or queued since before the client saw a rejection.
+  if (leaves_gap && (has_expired || is_later_sequence(first.base_sequence, batch.base_sequence))) return reject_once(batch, now);
   const bool is_over = batch.producer_epoch > first.producer_epoch || batch.base_sequence == first.base_sequence || has_expired;
   const bool is_written = written.producer_epoch > first.producer_epoch ||
                           (written.producer_epoch == first.producer_epoch && written.last_sequence >= 0 &&
                            !is_later_sequence(first.base_sequence, written.last_sequence));
+  // If the log has the first rejected batch but this batch skips a sequence, the skipped batch was probably rejected too, so this one gets the
+  // retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER.
   if (is_over || (guard_on("A5 b") && is_written && !leaves_gap)) {
     advance(batch, written, now);
     return ErrorCode::NONE;
@@ -87,8 +93,9 @@ ErrorCode RefusedBatches::check_unknown(const ProducerBatch& batch, const Refuse
     if (now - first.at > kRemembered) return reject_once(batch, now);
     return guard_on("A5 c") ? first.error : ErrorCode::NONE;
   }
-  // A connection that was already open may carry a copy that the client sent before it saw the rejection.
-  const bool is_retry = batch.connected_at == first.connected_at || batch.connected_at > first.at;
+  // A retry arrives on the connection that got the rejection, or on one that was opened later. Any other connection may carry a copy that the client
+  // sent before it saw the error. A batch that is not awaited may have been queued since before the rejection.
+  const bool is_retry = first.awaits(batch) && (batch.connected_at == first.connected_at || batch.connected_at > first.at);
   return is_retry || batch.base_sequence == 0 ? ErrorCode::NONE : reject_once(batch, now);
 }
 

@@ -1,9 +1,8 @@
-// Which batches of idempotent producers a partition has refused for the moment: until the first of them comes again, or is written by way of another
-// leader, those behind it are refused with the same error.
+// Keeps an idempotent producer's batches in order after a retriable error. A producer has up to five batches in flight. The later ones get the same
+// error, until the rejected batch is resent or replicated from another leader.
 //
-// A producer sends up to five batches ahead. If the first finds too few in-sync replicas, or no leader yet, and the second a moment later finds all
-// well, the second is out of order. Kafka says so, whereupon librdkafka takes a new epoch and sends everything again that it has no answer for, written
-// or not: duplicates. And of a producer that the partition does not know, the second would be taken for its first. Pure.
+// Otherwise a known producer would get OUT_OF_ORDER_SEQUENCE_NUMBER. librdkafka then bumps its epoch and resends all unacknowledged batches, which
+// can duplicate them. For an unknown producer, which has no state in the log, the later batch would be appended and the rejected one lost. Pure.
 #pragma once
 
 #include <cstddef>
@@ -18,17 +17,17 @@ namespace quokka {
 
 class RefusedBatches {
  public:
-  // A full table drops rejections. For kKept after that, any unknown producer may have had one.
+  // A full table cannot record rejections. For kKept after that, an unknown producer without an entry is rejected once, except at sequence 0.
   static constexpr size_t kProducersMax = 10'000;
   // For this time, the batches behind a rejected one get its error. A producer that has not resent it by then may have given it up.
   static constexpr Duration kRemembered = Duration::seconds(30);
-  // A throttled connection can delay a batch until the client times out, so an entry outlives the largest socket.timeout.ms of librdkafka.
+  // How long an entry is kept. A throttled batch can arrive as late as the client's timeout, and librdkafka's socket.timeout.ms is at most 300 s.
   static constexpr Duration kKept = Duration::seconds(360);
 
   // `error`: one that clients answer by sending the batch again.
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);
   // Returns the error for `batch` if an earlier batch is missing, and otherwise NONE. `written` is the state of the producer in the log. The entry
-  // of a known producer is removed when the last rejected batch is resent, or when the log has it.
+  // of a known producer is removed when the last batch passed to refuse() is resent, or when the log has it.
   //
   // The log accepts any sequence of an unknown producer, and librdkafka then reports the earlier batches as delivered too. If an earlier batch may
   // be missing, this class therefore rejects the batch once, and accepts its retry on the same connection or on one opened afterwards: a client
@@ -43,9 +42,16 @@ class RefusedBatches {
     ProducerEpoch producer_epoch;
     int32_t base_sequence;
     ErrorCode error;
-    MonoTime at;
+    MonoTime at;  // the time of the rejection, or of the last advance()
     MonoTime connected_at;
-    int32_t last_base_sequence;  // A later batch can be rejected while the retry of the first one is queued.
+    int32_t last_base_sequence;  // The highest one passed to refuse(), which can happen while the retry of the first batch is queued.
+    // The previous value of base_sequence, if a later batch has replaced it. A throttled client can need longer than kRemembered for the batches in
+    // flight, and its retry of the first one must still pass.
+    int32_t resend_from;
+
+    bool awaits(const ProducerBatch& batch) const {
+      return batch.producer_epoch == producer_epoch && (batch.base_sequence == base_sequence || batch.base_sequence == resend_from);
+    }
   };
   void remove_expired(MonoTime now);
   void advance(const ProducerBatch& accepted, const ProducerEntry& written, MonoTime now);
@@ -54,7 +60,7 @@ class RefusedBatches {
   ErrorCode reject_once(const ProducerBatch& batch, MonoTime now);
 
   std::map<ProducerId, Refused> refused_;
-  std::optional<MonoTime> forgot_at_;
+  std::optional<MonoTime> forgot_at_;  // when the table was last full
   MonoTime next_removal_{};
 };
 

@@ -27,7 +27,7 @@ TEST(RefusedBatches, WhatComesBehindARefusedBatchIsRefusedUntilThatComesAgain) {
   refused.refuse(batch(36), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
   EXPECT_EQ(refused.check(batch(37), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS);
   EXPECT_EQ(refused.check(batch(327), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS);
-  EXPECT_EQ(refused.check(batch(35), std::nullopt, kNow), ErrorCode::NONE) << "one before it, sent once more";
+  EXPECT_EQ(refused.check(batch(35), written_up_to(35), kNow), ErrorCode::NONE) << "one before it, sent once more";
   EXPECT_EQ(refused.check(batch(37, 0, 8), std::nullopt, kNow), ErrorCode::NONE) << "another producer";
   EXPECT_EQ(refused.check(batch(36), std::nullopt, kNow), ErrorCode::NONE);
   EXPECT_EQ(refused.check(batch(37), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS) << "The retry has not reached the log.";
@@ -49,7 +49,7 @@ TEST(RefusedBatches, SequencesWrap) {
   refused.refuse(batch(INT32_MAX - 1), ErrorCode::NOT_ENOUGH_REPLICAS, kNow);
   EXPECT_EQ(refused.check(batch(INT32_MAX), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS);
   EXPECT_EQ(refused.check(batch(0), std::nullopt, kNow), ErrorCode::NOT_ENOUGH_REPLICAS);
-  EXPECT_EQ(refused.check(batch(INT32_MAX - 2), std::nullopt, kNow), ErrorCode::NONE);
+  EXPECT_EQ(refused.check(batch(INT32_MAX - 2), written_up_to(INT32_MAX - 2), kNow), ErrorCode::NONE);
 }
 
 TEST(RefusedBatches, ANewEpochBeginsAnew) {
@@ -74,8 +74,27 @@ TEST(RefusedBatches, AProducerThatDoesNotSendItAgainHearsWhatIsWrong) {
   written.producer_epoch = ProducerEpoch(0);
   written.last_sequence = 35;
   EXPECT_EQ(refused.check(batch(37), written, kNow + RefusedBatches::kRemembered), ErrorCode::NOT_ENOUGH_REPLICAS);
-  EXPECT_EQ(refused.check(batch(37), written, kNow + RefusedBatches::kRemembered + Duration::millis(1)), ErrorCode::NONE);
+  const MonoTime later = kNow + RefusedBatches::kRemembered + Duration::millis(1);
+  EXPECT_EQ(refused.check(batch(37), written, later), ErrorCode::NOT_LEADER_OR_FOLLOWER) << "It may have been in flight all the time.";
+  EXPECT_EQ(refused.check(batch(37), written, later), ErrorCode::NONE);
   EXPECT_EQ(refused.check(batch(38), std::nullopt, kNow + Duration::seconds(40)), ErrorCode::NOT_LEADER_OR_FOLLOWER) << "Its state has expired.";
+}
+
+// Batch 11 waits for the disk so long that the rejection of batch 12 replaces that of batch 10.
+TEST(RefusedBatches, AQueuedBatchBetweenTwoRejectedOnesIsNoRetry) {
+  for (const auto& written : {std::optional<ProducerEntry>(), std::optional(written_up_to(9))}) {
+    RefusedBatches refused;
+    const MonoTime later = kNow + Duration::seconds(31);
+    refused.refuse(batch(10), ErrorCode::KAFKA_STORAGE_ERROR, kNow);
+    refused.refuse(batch(12), ErrorCode::KAFKA_STORAGE_ERROR, later);
+    EXPECT_EQ(refused.check(batch(11), written, later), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    if (!written) {
+      EXPECT_EQ(refused.check(batch(10), written, later), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    }
+    EXPECT_EQ(refused.check(batch(10), written, later), ErrorCode::NONE);
+    for (const int32_t next : {11, 12}) EXPECT_EQ(refused.check(batch(next), written_up_to(next - 1), later), ErrorCode::NONE);
+    EXPECT_TRUE(refused.empty());
+  }
 }
 
 TEST(RefusedBatches, ADelayedBatchOfAnUnknownProducerIsAcceptedOnlyAsARetry) {
@@ -87,6 +106,25 @@ TEST(RefusedBatches, ADelayedBatchOfAnUnknownProducerIsAcceptedOnlyAsARetry) {
     EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + delay), ErrorCode::NONE) << "The producer has given up batch 0.";
     EXPECT_EQ(refused.check(batch(3), written_up_to(2), kNow + delay), ErrorCode::NONE);
     EXPECT_TRUE(refused.empty());
+  }
+}
+
+// The five batches in flight take longer than kRemembered, so the last one replaces the entry in every round.
+TEST(RefusedBatches, AThrottledProducerIsNotRejectedForever) {
+  for (const auto& written : {std::optional<ProducerEntry>(), std::optional(written_up_to(5))}) {
+    for (const int32_t first_rejected : {9, 10}) {
+      RefusedBatches refused;
+      MonoTime now = kNow;
+      refused.refuse(batch(first_rejected), ErrorCode::NOT_ENOUGH_REPLICAS, now);
+      int rounds = 0;
+      for (; rounds < 10 && (rounds == 0 || refused.check(batch(10), written, now) != ErrorCode::NONE); ++rounds) {
+        for (int32_t sequence = 11; sequence <= 15; ++sequence) {
+          now = now + Duration::seconds(8);
+          if (sequence < 15) (void)refused.check(batch(sequence), written, now);
+        }
+      }
+      EXPECT_EQ(rounds, first_rejected == 10 ? 1 : 2);
+    }
   }
 }
 
