@@ -169,6 +169,9 @@ struct Broker::Parts final : public CallSource {
   ThreadPool validation_threads{usable_cores(), SIZE_MAX, "validate"};
   ThreadPool metadata_threads{usable_cores(), SIZE_MAX, "metadata"};
   ThreadPool expansion_threads{usable_cores(), SIZE_MAX, "expand"};
+  // Nice values have no effect on a cgroup's CPU quota, so a storm must leave a part of it to the loops.
+  ThreadPool handshake_threads{std::max(1, usable_cores() / 2), SIZE_MAX, "handshake"};
+  LowPriorityPool handshake_pool{handshake_threads, LowPriorityPool::kSlightly};
   LowPriorityPool validation_pool{validation_threads, LowPriorityPool::kSlightly}, metadata_pool{metadata_threads}, expansion_pool{expansion_threads};
   const Result<std::unique_ptr<RemoteThreads>> remote = RemoteThreads::open(config);  // an error fails the start
   ConnectionLimitUpdater connection_limits{pool};
@@ -310,7 +313,8 @@ void Broker::Parts::start(Function<void(Status)> on_started, Function<void(std::
 Result<std::vector<ListenerEndpoint>> Broker::Parts::listen(const Listeners& listeners, CallHandler& handler, Registry& metrics) {
   if (const Status resolved = connection_limits.resolve_hosts(node.config()); !resolved) return resolved.error();
   server = std::make_unique<Server>(server_settings(node.config(), connection_limits.limits(node.config())), handled_keys(),
-                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals(), &node.context().services().get<ClientLoads>()});
+                                    Server::Ports{loops, pool, cold_reads, handler, metrics, &node.refusals(),
+                                                  &node.context().services().get<ClientLoads>(), handshake_pool});
   // The loops were made before the settings in ZooKeeper were read.
   server->use_loops(node.config().num_network_threads + node.config().num_io_threads);
   // Logins to other brokers were made before the settings in ZooKeeper were read, and may need a first token of the identity provider.
@@ -501,6 +505,7 @@ void Broker::Parts::stop() {
   validation_threads.stop();
   expansion_threads.stop();
   metadata_threads.stop();
+  handshake_threads.stop();
   if (*remote) (*remote)->stop();
   if (page_threads) page_threads->stop();
   if (admin) admin->stop();

@@ -56,8 +56,9 @@ void Connection::close(const std::string& why) {
   log_debug("Connection from {} closed: {}", name(), why);
   auto self = shared_from_this();
   lane_.server.connections->on_closed(peer_->listener, software_, lane_.loop.now());
-  transport_->close();
+  if (handshake_ != Handshake::running) transport_->close();
   turns_.cancel();
+  turns_.on_handshake_wait_ended();
   tell_parked(Departure::closed);
   slots_.clear();
   frame_ = FrameBuffer();
@@ -157,8 +158,34 @@ void Connection::wait_for_bytes() {
 }
 
 void Connection::on_readable() {
+  if (handshake_ == Handshake::waiting) {
+    return turns_.request_handshake_step(lane_.handshakes, [weak = weak_from_this()] {
+      if (const auto self = weak.lock(); self && !self->state_.is_closed()) self->begin_handshake_step();
+    });
+  }
   if (!readable_since_) readable_since_ = lane_.loop.now();
   request_turn();
+}
+
+// If the connection closes during the step, the socket stays open until the step releases the transport. Otherwise OpenSSL could use a descriptor
+// that belongs to another connection by then.
+void Connection::begin_handshake_step() {
+  handshake_ = Handshake::running;
+  turns_.on_handshake_wait_ended();
+  const auto result = std::make_shared<IoResult>();
+  lane_.handshakes.run([transport = transport_, result] { *result = transport->handshake(); },
+                       [weak = weak_from_this(), result](Duration took) {
+                         if (const auto self = weak.lock(); self && !self->state_.is_closed()) self->on_handshake_step(*result, took);
+                       });
+}
+
+void Connection::on_handshake_step(const IoResult& result, Duration took) {
+  handshake_ = result.kind == IoResult::Kind::moved ? Handshake::complete : Handshake::waiting;
+  read_wait_ = ReadWait::none;
+  on_work_done(took, took);
+  if (result.kind == IoResult::Kind::failed) return on_failed_read(result.error);
+  if (result.kind == IoResult::Kind::ended) return close("the peer closed");
+  pump();
 }
 
 void Connection::read_turn() {

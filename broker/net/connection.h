@@ -105,6 +105,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
  private:
   // What has to happen before the next read.
   enum class ReadWait { none, bytes, budget };
+  // While it is `running`, a thread of the pool has the transport, and the loop must not use it. pump() may still run, because no response
+  // exists yet and read_wait_ stays `bytes`.
+  enum class Handshake { waiting, running, complete };
   struct Slot {
     std::shared_ptr<Exchange> exchange;  // empty while a handler has the request
     std::weak_ptr<Exchange> handed_over;
@@ -112,7 +115,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   };
 
   // --- Reading
-  bool is_client_known() const { return transport_->is_ready() && !peer_->is_screened && (!authentication_ || authentication_->is_complete()); }
+  bool is_client_known() const {
+    return handshake_ == Handshake::complete && !peer_->is_screened && (!authentication_ || authentication_->is_complete());
+  }
   bool may_read() const;
   bool in_frame() const { return size_filled_ == size_bytes_.size(); }
   // The next request if it waits until its API is admitted (Server::start), else nullptr.
@@ -126,6 +131,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool grow_frame();
   void wait_for_budget();
   void on_readable();  // The socket has bytes, or the request budget has room.
+  void begin_handshake_step();
+  void on_handshake_step(const IoResult& result, Duration took);
   bool consume_left_over();
   void consume(Bytes bytes);
   void begin_frame();
@@ -160,7 +167,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string name() const;
 
   Lane& lane_;
-  const std::unique_ptr<Transport> transport_;
+  const std::shared_ptr<Transport> transport_;  // A running step of the handshake shares it.
+  Handshake handshake_ = transport_->has_handshake() ? Handshake::waiting : Handshake::complete;
   const std::shared_ptr<Peer> peer_;
   const std::shared_ptr<CallContext> call_context_;
   const ConnectionLimits::Place place_;

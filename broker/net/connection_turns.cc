@@ -14,7 +14,7 @@ ConnectionTurns::ConnectionTurns(EventLoop& loop, ClientAccounts& accounts, cons
       account_(accounts.of({peer.address, "", ""})),
       // A broker must not wait for the handshakes of clients on other listeners.
       class_(peer.has_own_listener ? WorkClass::admin : WorkClass::handshake) {
-  // The initial cost is about one handshake, so that new connections wait behind unfinished ones.
+  // The initial cost is about one login, so that new connections wait behind unfinished ones.
   cost_in(class_) = Duration::millis(1);
 }
 
@@ -36,6 +36,18 @@ void ConnectionTurns::request(std::optional<ApiKey> next, Task turn) {
   const int64_t weight = ++account_->waiting;
   const Duration cost = std::min(std::exchange(cost_in(turn_class_), {}), kCostMax);
   loop_.turns().add(turn_class_, Duration{cost.us * weight}, std::move(turn));
+}
+
+// The first steps of one address have one share together. Later steps have one each, so that
+// unfinished handshakes go before the new ones of a storm.
+void ConnectionTurns::request_handshake_step(HandshakeQueue& queue, Task step) {
+  const bool is_first = first_step_ == FirstStep::not_requested;
+  if (is_first) first_step_ = FirstStep::waiting;
+  queue.add(class_, Duration::millis(is_first ? ++account_->waiting : 1), std::move(step));
+}
+
+void ConnectionTurns::on_handshake_wait_ended() {
+  if (std::exchange(first_step_, FirstStep::over) == FirstStep::waiting) --account_->waiting;
 }
 
 void ConnectionTurns::cancel() {

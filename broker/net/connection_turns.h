@@ -7,6 +7,7 @@
 
 #include "broker/net/client_accounts.h"
 #include "broker/net/event_loop.h"
+#include "broker/net/handshake_queue.h"
 #include "broker/request/call.h"
 
 namespace quokka {
@@ -29,6 +30,11 @@ class ConnectionTurns {
   void begin();
   void end();
   void cancel();
+
+  // Queues a step of the TLS handshake, which is not a turn. on_handshake_wait_ended() must follow
+  // when the step begins or the connection closes.
+  void request_handshake_step(HandshakeQueue& queue, Task step);
+  void on_handshake_wait_ended();
 
   // Returns false if the request has to wait for another turn.
   bool may_begin(ApiKey api, MonoTime now) const;
@@ -56,6 +62,9 @@ class ConnectionTurns {
   WorkClass turn_class_ = WorkClass::handshake;
   MonoTime began_at_{};
   bool has_begun_request_ = false;
+
+  enum class FirstStep : uint8_t { not_requested, waiting, over };
+  FirstStep first_step_ = FirstStep::not_requested;
 };
 
 }  // namespace quokka

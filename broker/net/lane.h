@@ -11,6 +11,7 @@
 #include "broker/net/client_accounts.h"
 #include "broker/net/connection_metrics.h"
 #include "broker/net/event_loop.h"
+#include "broker/net/handshake_queue.h"
 #include "broker/net/idle_share.h"
 #include "broker/net/request_budget.h"
 #include "broker/net/request_meters.h"
@@ -29,6 +30,7 @@ struct ServerContext {
   const ServerSettings& settings;
   const ServedKeys& served;
   Pool& pool;
+  Pool& handshake_pool;
   ColdReadPool& cold_reads;
   CallHandler& handler;
   Registry& metrics;
@@ -69,7 +71,8 @@ class Lane {
   RequestMeters meters;
   ResponseMeters response_meters;
   ClientAccounts accounts;
-  Duration offloaded;  // the total time of its connections' HeavyWork, which counts as the loop's own in idle_share()
+  HandshakeQueue handshakes{loop, server.handshake_pool};
+  Duration offloaded;  // the total time of its connections' HeavyWork and TLS handshakes, which counts as the loop's own in idle_share()
   // Any thread. Measured about once a second.
   std::atomic<size_t> requests_waiting{0};   // arrived, but no handler has them yet
   std::atomic<size_t> responses_waiting{0};  // not sent completely

@@ -45,7 +45,8 @@ struct Server::Core {
         served(std::move(apis)),
         budget(
             std::make_shared<RequestBudget>(settings.queued_max_request_bytes > 0 ? settings.queued_max_request_bytes : usable_memory_bytes() / 8)),
-        context{settings, served, ports.pool, ports.cold_reads, ports.handler, ports.metrics, budget, ports.refusals, ports.loads},
+        context{settings, served, ports.pool, ports.handshake_pool, ports.cold_reads, ports.handler, ports.metrics, budget,
+                ports.refusals, ports.loads},
         limits(std::make_shared<ConnectionLimits>(settings.connections)),
         logins(std::make_shared<PendingLogins>(settings.unauthenticated_connections_max, settings.authentication_min)),
         loops(ports.loops) {

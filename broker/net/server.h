@@ -32,6 +32,7 @@ class Server {
     Registry& metrics;
     Refusals* refusals = nullptr;  // records the clients that are refused; may be nullptr
     ClientLoads* loads = nullptr;  // records the clients that saturate a loop; may be nullptr
+    Pool& handshake_pool = pool;   // runs the TLS handshakes
   };
 
   Server(ServerSettings settings, ServedKeys served, Ports ports);

@@ -49,7 +49,12 @@ class TlsTransport final : public Transport {
     plain_->close();
   }
   std::string local_address() const override { return plain_->local_address(); }
-  bool is_ready() const override { return tls_.is_ready(); }
+  bool has_handshake() const override { return true; }
+  IoResult handshake() override {
+    const TlsSocket::Moved moved = tls_.handshake();
+    read_wants_write_ = moved.kind == TlsSocket::Moved::Kind::wants_write;
+    return result_of(moved);
+  }
   std::optional<DistinguishedName> peer_name() const override { return tls_.peer_name(); }
   std::string problem() const override { return tls_.problem(); }
 

@@ -18,7 +18,7 @@ namespace quokka {
 struct IoResult {
   enum class Kind { moved, would_block, ended, failed };
   Kind kind = Kind::moved;
-  size_t bytes = 0;  // moved: how many, at least one
+  size_t bytes = 0;  // moved: how many; at least one, except in a handshake
   int error = 0;     // failed: errno
 };
 
@@ -47,8 +47,11 @@ class Transport {
   virtual void close() = 0;
   // The local address to which the peer has connected.
   virtual std::string local_address() const = 0;
-  // False until the handshake of TLS is done.
-  virtual bool is_ready() const { return true; }
+  // If this is true, handshake() must have returned `moved` before the first read or write.
+  virtual bool has_handshake() const { return false; }
+  // Continues the TLS handshake as far as the socket allows. After would_block, wait_readable() tells when to continue. Another thread may call it
+  // while the loop leaves the transport alone.
+  virtual IoResult handshake() { return {}; }
   // The name in the certificate that the peer has shown, known once something was read; nullopt without one.
   virtual std::optional<DistinguishedName> peer_name() const { return std::nullopt; }
   // Why the last operation failed; "" if errno tells.

@@ -106,6 +106,12 @@ TlsSocket::Moved TlsSocket::judge(int result) {
   return {Moved::Kind::failed, 0};
 }
 
+TlsSocket::Moved TlsSocket::handshake() {
+  ERR_clear_error();
+  const int result = SSL_do_handshake(tls_);
+  return result == 1 ? Moved{Moved::Kind::moved, 0} : judge(result);
+}
+
 TlsSocket::Moved TlsSocket::read(std::span<const iovec> into) {
   size_t total = 0;
   for (const iovec& part : into) {

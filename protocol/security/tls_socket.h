@@ -1,5 +1,5 @@
-// One side of a TLS connection on a non-blocking socket. The handshake takes place during the first
-// reads and writes.
+// One side of a TLS connection on a non-blocking socket. The handshake takes place in handshake(),
+// or else during the first reads and writes.
 #pragma once
 
 #include <sys/uio.h>
@@ -19,7 +19,7 @@ struct ssl_st;
 
 namespace quokka {
 
-// This class is used on one thread, and does not own the socket.
+// One thread at a time uses this class. It does not own the socket.
 class TlsSocket {
  public:
   struct Moved {
@@ -38,6 +38,8 @@ class TlsSocket {
   TlsSocket(const TlsSocket&) = delete;
   TlsSocket& operator=(const TlsSocket&) = delete;
 
+  // Continues the handshake as far as the socket allows. `moved` means that it is complete.
+  Moved handshake();
   Moved read(std::span<const iovec> into);
   // After wants_write, the next call must begin with the same bytes.
   Moved write(std::span<const iovec> from);

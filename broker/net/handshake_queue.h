@@ -1,0 +1,36 @@
+// Moves the TLS handshakes of an event loop's connections to a pool.
+#pragma once
+
+#include "broker/net/turn_queue.h"
+#include "protocol/base/function.h"
+#include "protocol/base/loop.h"
+
+namespace quokka {
+
+// The key exchange and the signature of a handshake can take milliseconds, which a request would
+// wait for each time it needs the loop. A step is the part of a handshake between two waits for the
+// peer. Only one step per loop is in the pool, so that the others wait here, in the order of turns.
+//
+// A Lane owns it, and only that lane's loop calls it.
+class HandshakeQueue {
+ public:
+  // Both outlive it.
+  HandshakeQueue(Loop& loop, Pool& pool) : loop_(loop), pool_(pool) {}
+
+  // Calls `begin` when it is this step's turn, which may be at once. `begin` calls run(), unless
+  // its connection has closed by then.
+  void add(WorkClass kind, Duration cost, Task begin);
+  // Runs `step` on the pool. Then it destroys `step` and calls `done` with its duration, both on
+  // the loop.
+  void run(Task step, Function<void(Duration)> done);
+
+ private:
+  void begin_next();
+
+  Loop& loop_;
+  Pool& pool_;
+  TurnQueue waiting_;
+  bool is_running_ = false;
+};
+
+}  // namespace quokka
