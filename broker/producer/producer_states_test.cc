@@ -256,7 +256,7 @@ TEST(ProducerStates, VerificationsAreLimitedAndExpire) {
     return states.check(each, AppendOrigin::CLIENT, *states.begin_verification(each, now)).ok();
   };
   for (int i = 0; i < 10; ++i) EXPECT_EQ(is_admitted(i, {i}), i < 3) << "A recent verification is not evicted.";
-  EXPECT_TRUE(is_admitted(3, {400'000}));
+  EXPECT_TRUE(is_admitted(3, {700'000}));
   EXPECT_EQ(states.verification_count(), 3u);
   states.expire({400'001});
   EXPECT_EQ(states.verification_count(), 1u);
@@ -268,8 +268,8 @@ TEST(ProducerStates, ABatchDoesNotOvertakeOneWhoseVerificationFoundTheTableFull)
   other.producer_id = ProducerId(999);
   ASSERT_TRUE(states.begin_verification(other, {0}));
   const ProducerBatch first = batch(0, 10, 1, kEpoch, true), second = batch(1, 11, 1, kEpoch, true);
-  ASSERT_TRUE(states.begin_verification(first, {359'000}));
-  const TransactionGuard guard = *states.begin_verification(second, {361'000});
+  ASSERT_TRUE(states.begin_verification(first, {659'000}));
+  const TransactionGuard guard = *states.begin_verification(second, {661'000});
   EXPECT_EQ(states.check(second, AppendOrigin::CLIENT, guard).code(), ErrorCode::UNKNOWN_PRODUCER_ID);
   EXPECT_TRUE(states.check(first, AppendOrigin::CLIENT, guard).ok());
 }

@@ -21,8 +21,9 @@ class RefusedBatches {
   static constexpr size_t kProducersMax = 10'000;
   // For this time, the batches behind a rejected one get its error. A producer that has not resent it by then may have given it up.
   static constexpr Duration kRemembered = Duration::seconds(30);
-  // How long an entry is kept. A throttled batch can arrive as late as the client's timeout, and librdkafka's socket.timeout.ms is at most 300 s.
-  static constexpr Duration kKept = Duration::seconds(360);
+  // How long an entry is kept. librdkafka waits for a response for at most 300 s (socket.timeout.ms). It can send a later batch until the rejection
+  // arrives, and that batch can be delayed for as long again.
+  static constexpr Duration kKept = Duration::seconds(660);
 
   // `error`: one that clients answer by sending the batch again.
   void refuse(const ProducerBatch& batch, ErrorCode error, MonoTime now);

@@ -98,7 +98,7 @@ TEST(RefusedBatches, AQueuedBatchBetweenTwoRejectedOnesIsNoRetry) {
 }
 
 TEST(RefusedBatches, ADelayedBatchOfAnUnknownProducerIsAcceptedOnlyAsARetry) {
-  for (const Duration delay : {Duration::seconds(31), Duration::seconds(300)}) {
+  for (const Duration delay : {Duration::seconds(31), Duration::seconds(600)}) {
     RefusedBatches refused;
     refused.refuse(batch(0), ErrorCode::KAFKA_STORAGE_ERROR, kNow);
     EXPECT_EQ(refused.check(batch(2), std::nullopt, kNow + delay), ErrorCode::NOT_LEADER_OR_FOLLOWER);
