@@ -95,12 +95,13 @@ void torn_tails(Scene& scene) {
 
 namespace {
 
-// A leader epoch that the partition comes to have, in a field without checksum: nothing tells that it is not the batch's.
-bool is_a_later_epoch(const std::string& whole, const std::string& flipped, size_t batch) {
+// The CRC does not cover the leader epoch. Recovery keeps a batch whose epoch is lower than before, or is one that the partition can reach. Its bytes
+// then differ between the replicas, so the unit tests Recovery.F29* cover these flips instead.
+bool has_another_kept_epoch(const std::string& whole, const std::string& flipped, size_t batch) {
   constexpr size_t epoch_at = 12;
-  constexpr int32_t epochs_max = 100;  // of a run
+  constexpr int32_t epochs_max = 10'000;  // A change of the controller can skip hundreds.
   const auto epoch = [&](const std::string& of) { return load_be<int32_t>(reinterpret_cast<const uint8_t*>(of.data()) + batch + epoch_at); };
-  return epoch(flipped) > epoch(whole) && epoch(flipped) < epochs_max;
+  return epoch(flipped) != epoch(whole) && epoch(flipped) < epochs_max;
 }
 
 }  // namespace
@@ -120,7 +121,7 @@ void flipped_bits(Scene& scene) {
         flipped_content = content;
         char& byte = flipped_content[from + static_cast<size_t>(scene.below(static_cast<int>(places.back() - from)))];
         byte = static_cast<char>(byte ^ (1 << scene.below(8)));
-      } while (is_a_later_epoch(content, flipped_content, from));
+      } while (has_another_kept_epoch(content, flipped_content, from));
       write_file(segment, flipped_content);
       ++flipped;
     }
