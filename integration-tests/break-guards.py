@@ -4,6 +4,7 @@
 A guard is what stands behind guard_on("H4 a") in the code (protocol/base/guard.h). The tests that guards.py names for it must turn red when it is off: fail,
 crash or hang. They must pass when it is on. With --simulation the simulation runs from seed 1 on until a violation, SEEDS=400 in the environment at
 most. A GUARD may be a row's of hazards.md: `H14` is `H14 a` to `H14 d`. `make broken-guards` builds the programs, which need the switches, and runs this.
+With --names, which `make tidy` uses, it only checks that guards.py lists the guards of the code.
 
 Each line: guard, red or NOT RED, seconds, what was seen. The last: `N red, M not red`; the exit status is 1 if M is not 0.
 """
@@ -108,6 +109,8 @@ def run(is_simulation: bool, wanted: list[str]) -> Iterator[Seen]:
 
 def main() -> None:
     check_names()
+    if sys.argv[1:] == ["--names"]:
+        return
     red = missed = 0
     for guard, is_red, seconds, what in run("--simulation" in sys.argv[1:], [each for each in sys.argv[1:] if each != "--simulation"]):
         red, missed = red + is_red, missed + (not is_red)

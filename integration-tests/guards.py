@@ -7,6 +7,7 @@ UNIT = [
     ("W2", "coord/failover", "DeposeControllerTest.W2*"),
     ("W3", "coord/controller", "SuspectedReplicasTest.W3*"),
     ("W4", "broker/replica", "LeaderChangeTest.W4*"),
+    ("W5", "broker/replica", "LeaderChangeTest.W5*"),
     # Replication, truncation, in-sync sets
     ("H1", "broker/replica", "FollowerTest.H1*"),
     ("H1 b", "broker/replica", "FollowerTest.H1Committed*"),

@@ -43,6 +43,7 @@ if [ "${1:-}" = --fix ]; then
 fi
 python3 scripts/dev/tidy.py || failed=1
 python3 scripts/dev/check_classes.py || failed=1
+python3 -B integration-tests/break-guards.py --names || failed=1
 for tests in scripts/dev/*_test.py scripts/bench_test.py; do
   python3 -B "$tests" 2>&1 | sed "/^OK$/d;/^Ran /d;/^[-.]*$/d" || failed=1
 done
