@@ -51,6 +51,11 @@ bool misses_target(const FaultTiming& timing) {
   return timing.median_ms_max > 0 && timing.ms > timing.median_ms_max;
 }
 
+// The targets are for the median of five runs. A row that misses one in fewer runs therefore gets all five.
+bool needs_more_runs(const RowCount& count, int asked, int done) {
+  return done < 5 && (done > asked || std::ranges::any_of(count.medians(), misses_target));
+}
+
 std::string timings_text(const std::vector<FaultTiming>& timings) {
   std::string text;
   for (const FaultTiming& timing : timings) {
@@ -96,7 +101,7 @@ int run(int count, char** words) {
   for (const FaultRow& row : fault_rows()) {
     if (!is_wanted(row, wanted)) continue;
     RowCount total;
-    for (int i = 0; i < runs; ++i) {
+    for (int i = 0; i < runs || needs_more_runs(total, runs, i); ++i) {
       const uint32_t seed = first_seed + static_cast<uint32_t>(i);
       FaultOutcome outcome = run_fault(row, seed);
       const bool is_skipped = outcome.verdict == FaultVerdict::skipped;
