@@ -22,8 +22,8 @@ bool has_derived_files(const std::vector<DirectoryEntry>& files, Offset except) 
   });
 }
 
-Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment, Offset end,
-                                             int64_t largest_timestamp) {
+Result<ExaminedIndex> examine_index(Disk& disk, const Segment& segment, Offset end,
+                                    int64_t largest_timestamp) {
   using Index = SegmentEvidence::Index;
   const auto offset_file = disk.read_file(segment.path(".index"));
   if (!offset_file) return offset_file.error();
@@ -39,13 +39,16 @@ Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment,
     const Offset last = segment.base_offset() + index->entries().back().relative_offset;
     return last >= end && last < segment.seal()->next_offset;
   };
-  if (ends_in_gap(offsets) || ends_in_gap(times)) return Index::lists_the_gap;
+  if (ends_in_gap(offsets) || ends_in_gap(times)) return ExaminedIndex{Index::lists_the_gap};
   // Kafka pads the indexes of the active segment with zeros and trims them at the roll.
   if (!time_file->has_value() || !times ||
       times->entries().size() * TimeIndex::kEntryBytes != time_bytes.size())
-    return Index::unfinished;
+    return ExaminedIndex{Index::unfinished};
   const int64_t indexed = times->entries().empty() ? -1 : times->entries().back().timestamp;
-  return indexed == largest_timestamp ? Index::finished : Index::unfinished;
+  if (indexed != largest_timestamp) return ExaminedIndex{Index::unfinished};
+  const int64_t span =
+      times->entries().empty() ? 0 : int64_t{times->entries().back().relative_offset} + 1;
+  return ExaminedIndex{Index::finished, segment.base_offset() + span};
 }
 
 Result<bool> has_inner_gaps(const Segment& segment) {

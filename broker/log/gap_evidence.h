@@ -18,10 +18,15 @@ const DirectoryEntry* find_entry(const std::vector<DirectoryEntry>& files, std::
 // Returns true if there is a producer snapshot, or an index of another segment than `except`.
 bool has_derived_files(const std::vector<DirectoryEntry>& files, Offset except);
 
+struct ExaminedIndex {
+  SegmentEvidence::Index state;
+  Offset end{};  // See SegmentEvidence::index_end.
+};
+
 // Compares the index files of a sealed segment with its valid batches, which end at offset `end`
 // and have `largest_timestamp`.
-Result<SegmentEvidence::Index> examine_index(Disk& disk, const Segment& segment, Offset end,
-                                             int64_t largest_timestamp);
+Result<ExaminedIndex> examine_index(Disk& disk, const Segment& segment, Offset end,
+                                    int64_t largest_timestamp);
 
 // Returns true if the valid batches of a sealed segment do not have consecutive offsets from its
 // base offset on.

@@ -406,7 +406,8 @@ Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recov
   segment.next_base = found_[index + 1].base;
   const auto examined = examine_index(disk_, *segments[index], segment.end, recovered.largest_timestamp);
   if (!examined) return examined.error();
-  segment.index = *examined;
+  segment.index = examined->state;
+  segment.index_end = examined->end;
   const DirectoryEntry* snapshot = find_entry(**listed, segment_file_name(segment.next_base, ".snapshot"));
   segment.has_end_snapshot = snapshot != nullptr;
   // A lost tail can take the segment's last modification time along, but the snapshot has the time of the roll.

@@ -21,6 +21,12 @@ bool was_synced(const LogEvidence& log, const SegmentEvidence& segment) {
   return log.recovery_point && segment.end < *log.recovery_point;
 }
 
+// A clean shutdown leaves a finished index of the active segment, below the recovery point. It
+// still fits after further appends if none of them has a later timestamp.
+bool index_may_be_from_shutdown(const LogEvidence& log, const SegmentEvidence& segment) {
+  return log.recovery_point && segment.index_end <= *log.recovery_point;
+}
+
 // Operators sometimes delete indexes and snapshots, or copy bare segments. A missing file proves
 // nothing in that case.
 bool missing_files_count(const LogEvidence& log) {
@@ -36,9 +42,8 @@ bool missing_files_count(const LogEvidence& log) {
 bool roll_was_not_flushed(const LogEvidence& log, const SegmentEvidence& segment) {
   if (segment.has_end_snapshot || was_synced(log, segment) || was_cleaned(log, segment))
     return false;
-  // A clean shutdown leaves a finished index of the active segment, up to the recovery point.
-  const bool index_is_from_roll =
-      segment.index == SegmentEvidence::Index::finished && segment.end != log.recovery_point;
+  const bool index_is_from_roll = segment.index == SegmentEvidence::Index::finished &&
+                                  !index_may_be_from_shutdown(log, segment);
   return !index_is_from_roll && missing_files_count(log);
 }
 

@@ -41,6 +41,7 @@ struct SegmentEvidence {
   Offset end;  // The offset after the last valid batch.
   Offset next_base;
   Index index = Index::unfinished;
+  Offset index_end;               // A finished time index lists only offsets below this one.
   bool has_end_snapshot = false;  // There is a producer snapshot at next_base.
   // The log was written for so long after this segment that the kernel has written it back.
   bool is_old = false;

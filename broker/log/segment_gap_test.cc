@@ -30,7 +30,7 @@ struct GapLog : LogOnMemory {
     EXPECT_TRUE(log->topic().set(TopicId(Uuid::from_random(1, 2))).ok());
   }
   void copy(int64_t offset) {
-    const auto batch = batch_of({.timestamp = kNow.ms + offset,
+    const auto batch = batch_of({.timestamp = kNow.ms + (has_equal_times ? 0 : offset),
                                  .leader_epoch = LeaderEpoch(0),
                                  .base_offset = Offset(offset)});
     ASSERT_TRUE(log->append_as_follower(batch, kNow).ok());
@@ -63,6 +63,8 @@ struct GapLog : LogOnMemory {
     open(false, Offset(recovery_point));
     return log->log_end().value;
   }
+
+  bool has_equal_times = false;
 };
 
 TEST(SegmentGap, H71ATailThatIsLostAfterARollTakesTheLaterSegmentsAlong) {
@@ -97,6 +99,29 @@ TEST(SegmentGap, H71TheIndexOfACleanShutdownDoesNotProveALaterRoll) {
   on.fill_to(10);
   on.shorten(4, 2);
   EXPECT_EQ(on.end_after_crash(6), 6);
+}
+
+// The batch after the restart has no later timestamp, so the index still fits the segment.
+TEST(SegmentGap, H71TheIndexOfACleanShutdownCanFitLaterBatchesToo) {
+  for (const bool compacted : {false, true}) {
+    GapLog on(compacted);
+    on.has_equal_times = true;
+    on.fill_to(6);
+    ASSERT_TRUE(on.log->flusher().close().ok());
+    on.open(true, Offset(6));
+    on.fill_to(10);
+    on.shorten(4, 3);
+    EXPECT_EQ(on.end_after_crash(6), 7) << compacted;
+  }
+}
+
+TEST(SegmentGap, AnIndexThatReachesTheRecoveryPointIsFromARoll) {
+  GapLog on(/*compacted=*/true);
+  on.fill_to(10);
+  ASSERT_TRUE(on.flush().ok());
+  on.clean_tail();
+  on.remove_all(".snapshot");
+  EXPECT_EQ(on.end_after_crash(5), 10);
 }
 
 // Kafka writes indexes and snapshots before it syncs the segment.
@@ -193,7 +218,9 @@ TEST(SegmentGap, H71AClockThatWasSetDoesNotHideATornTail) {
 // The model of a follower, which is the list of its offsets.
 class PowerFailures {
  public:
-  explicit PowerFailures(uint64_t seed) : random_(seed), on_(seed % 2 == 0) {}
+  explicit PowerFailures(uint64_t seed) : random_(seed), on_(seed % 2 == 0) {
+    on_.has_equal_times = seed % 3 == 0;
+  }
 
   void run() {
     for (int step = 0; step < 40 && !::testing::Test::HasFailure(); ++step) {
