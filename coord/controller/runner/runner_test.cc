@@ -427,6 +427,7 @@ TEST(Runner, AnElectionWhoseAnswerIsLostIsWon_H30) {
     SCOPED_TRACE(performed);
     RunnerCluster cluster;
     cluster.zookeeper.put("/controller_epoch", "4");
+    cluster.zookeeper.put("/cluster", "");  // Otherwise the election whose response is lost fails anyway.
     auto& node = *(cluster.nodes[1] = std::make_unique<RunnerCluster::Node>(cluster, BrokerId(1)));
     node.runner.start();
     cluster.loop.run_ready();
