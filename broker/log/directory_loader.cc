@@ -67,6 +67,22 @@ Offset end_of_unrecorded_purges(LogDirectory& directory, const TopicPartition& p
   return gapless > from ? gapless : Offset(0);
 }
 
+// Recovery keeps a gap below these two checkpoints, so they must not stay too high while records
+// are appended. It also needs a recovery point to recognize the index of a clean shutdown.
+void correct_checkpoints(LogDirectory& directory, LogTable& logs) {
+  for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::first_dirty}) {
+    const auto is_wrong = [&](const PartitionLogPtr& log) {
+      const auto stored = directory.checkpoint(which).stored_offset(log->partition);
+      const MutexLock lock(*log->mutex);
+      const auto actual = checkpointed_offset(*log->log, which);
+      return stored.value_or(Offset(0)) != actual.value_or(Offset(0));
+    };
+    // LogTable reports a failed write to the directory.
+    if (std::ranges::any_of(logs.all_in(directory), is_wrong))
+      (void)logs.write_checkpoint(directory, which);
+  }
+}
+
 }  // namespace
 
 DirectoryLoader::DirectoryLoader(const Ports& ports, Settings settings, OnProgress progress,
@@ -372,8 +388,10 @@ void DirectoryLoader::finish() {
     report.notes = std::move(notes_);
     refusal = std::move(refusal_);
   }
-  for (LogDirectory& directory : ports_.directories)
+  for (LogDirectory& directory : ports_.directories) {
     if (!refusal && !directory.offline()) renew_records(directory);
+    if (!refusal && !directory.offline()) correct_checkpoints(directory, ports_.logs);
+  }
   report.partitions = ports_.logs.all()->size();
   report.offline_logs = ports_.logs.offline_logs();
   std::string reasons;

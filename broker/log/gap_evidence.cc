@@ -1,6 +1,7 @@
 #include "broker/log/gap_evidence.h"
 
 #include <algorithm>
+#include <array>
 
 #include "broker/log/batch_scanner.h"
 #include "broker/log/log_names.h"
@@ -49,6 +50,20 @@ Result<ExaminedIndex> examine_index(Disk& disk, const Segment& segment, Offset e
   const int64_t span =
       times->entries().empty() ? 0 : int64_t{times->entries().back().relative_offset} + 1;
   return ExaminedIndex{Index::finished, segment.base_offset() + span};
+}
+
+Result<bool> time_index_reaches(Disk& disk, const std::vector<DirectoryEntry>& files,
+                                const Segment& segment, Offset offset) {
+  const DirectoryEntry* entry =
+      find_entry(files, segment_file_name(segment.base_offset(), ".timeindex"));
+  if (entry == nullptr) return false;
+  std::array<uint8_t, 4> relative_offset{};
+  if (entry->size < std::ssize(relative_offset)) return segment.base_offset() > offset;
+  const auto file = disk.open(segment.path(".timeindex"), Disk::Open::read);
+  if (!file) return file.error();
+  const auto read = (*file)->read_at(relative_offset, entry->size - std::ssize(relative_offset));
+  if (!read) return read.error();
+  return segment.base_offset() + load_be<int32_t>(relative_offset.data()) >= offset;
 }
 
 Result<bool> has_inner_gaps(const Segment& segment) {

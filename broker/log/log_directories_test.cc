@@ -1062,6 +1062,24 @@ TEST(LogDirectories, H60WhatCheckpointsSayOfADeletedLogIsNotTrueOfANewOne) {
   EXPECT_EQ(log->log->log_end(), Offset(3));
 }
 
+// A truncation was killed before its checkpoints. After further appends, they would excuse a tail that a power failure takes.
+TEST(LogDirectories, H71CheckpointsAboveTheLogEndAreLoweredAtTheStart) {
+  MemoryDisk disk;
+  {
+    Life life(disk, {"/a"});
+    life.start();
+    const auto log = life.create("t");
+    for (int i = 0; i < 5; ++i) ASSERT_TRUE(life.append(log).ok());
+    disk.kill();
+  }
+  const std::string recovery_points = "/a/recovery-point-offset-checkpoint", cleaner_offsets = "/a/cleaner-offset-checkpoint";
+  for (const std::string& path : {recovery_points, cleaner_offsets}) ASSERT_TRUE(disk.replace_file(path, bytes_of("0\n1\nt 0 900\n")).ok());
+  Life life(disk, {"/a"});
+  life.start();
+  EXPECT_EQ(decode_offset_checkpoint(**disk.read_file(recovery_points))->at(kT0), Offset(5));
+  EXPECT_EQ(decode_offset_checkpoint(**disk.read_file(cleaner_offsets))->at(kT0), Offset(0));
+}
+
 TEST(LogDirectories, F30DamagedCheckpointsAreNotedAndDoNotHarm) {
   MemoryDisk disk;
   {

@@ -262,7 +262,8 @@ Status LogLoader::keep_useful_snapshots() {
     if (!offset) continue;
     if (*offset > log_->log_end()) {
       if (auto status = disk_.remove(path(entry.name)); !status) return status;
-      log_->local_.changes().on_names_changed();
+      // If it came back after a power failure, it would count as proof that a roll at its offset was flushed.
+      if (auto status = disk_.sync_directory(opening_.directory); !status) return status;
     } else if (std::none_of(found_.begin(), found_.end(), [&](const Found& f) { return f.base == *offset; })) {
       strays.push_back(*offset);
     }
@@ -366,6 +367,7 @@ Status LogLoader::recover_from(size_t first) {
     if (guard_on("H71 a") && i + 1 < found_.size() && recovered.next_offset < found_[i + 1].base)
       if (auto status = check_gap(i, recovered); !status) return status;
     if (i + 1 == found_.size()) {
+      if (auto status = remove_misleading_index(recovered.next_offset); !status) return status;
       if (auto status = log_->local_.adopt(log_->local_.list().back(), found_[i].bytes, recovered.next_offset, std::move(recovered.indexes)); !status)
         return status;
       break;
@@ -380,6 +382,20 @@ Status LogLoader::recover_from(size_t first) {
   return {};
 }
 
+// After a later roll, recovery would take a time index of the active segment as proof of a flush, unless it ends below the recovery point.
+Status LogLoader::remove_misleading_index(Offset end) {
+  const auto listed = entries();
+  if (!listed) return listed.error();
+  const Segment& active = *log_->local_.list().back();
+  const Offset recovery_point = opening_.has_recovery_point ? std::min(opening_.recovery_point, end) : Offset(-1);
+  const auto misleads = time_index_reaches(disk_, **listed, active, recovery_point);
+  if (!misleads) return misleads.error();
+  if (!*misleads) return {};
+  if (auto status = disk_.remove(active.path(".timeindex")); !status) return status;
+  entries_.reset();
+  return disk_.sync_directory(opening_.directory);
+}
+
 Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recovered& recovered) {
   const auto listed = entries();
   if (!listed) return listed.error();
@@ -392,6 +408,7 @@ Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recov
   LogEvidence log;
   if (opening_.has_recovery_point) log.recovery_point = opening_.recovery_point;
   log.first_dirty = opening_.first_dirty;
+  log.is_future = is_future();
   log.is_compacted = log_->config_->cleanup_compact;
   log.has_other_gaps = has_gaps_;
   log.has_topic_id = log_->topic_.metadata().has_value();
@@ -695,6 +712,7 @@ Status LogLoader::finish() {
     return log.truncation().truncate_fully_and_start_at(log.log_start(), opening_.now);
   }
   if (auto status = keep_useful_snapshots(); !status) return status;
+  if (!is_future() && opening_.first_dirty > log.log_end()) log.compaction_.set_first_dirty(log.log_start());
   log.epochs_.truncate_from_end(log.log_end());
   log.epochs_.truncate_from_start(log.log_start());
   // An expired log keeps the epoch at its end, which shows an election how old its offsets are.

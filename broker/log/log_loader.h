@@ -41,6 +41,7 @@ class LogLoader {
 
   // The files of the log: listed once, and again after the loader has changed which there are.
   Result<const std::vector<DirectoryEntry>*> entries();
+  bool is_future() const { return opening_.directory.ends_with("-future"); }
   Status make_order();
   Status complete_swap(Names& names);
   Result<std::optional<std::string>> read_if_listed(std::string_view name);
@@ -54,6 +55,7 @@ class LogLoader {
   Result<bool> reaches_recovery_point();
   Status open_last_as_it_is();
   Status recover_from(size_t first);
+  Status remove_misleading_index(Offset end);
   // Reads a segment batch by batch and leaves only whole valid ones in it.
   Status recover_segment(size_t index, Recovered& recovered);
   Status cut(size_t index, int64_t position, const std::string& why, Recovered& recovered);

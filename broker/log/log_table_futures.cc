@@ -109,6 +109,14 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
     return PartitionLogPtr();
   }
   Log& log = future->log();
+  // The original's cleaner offset does not apply to the records that will be appended here.
+  if (log.compaction().first_dirty() > log.log_end()) {
+    log.compaction().set_first_dirty(log.log_end());
+    future->update_view();
+    if (auto written = write_checkpoint(directory_of(future->health), Checkpoint::first_dirty);
+        !written)
+      return written.error();
+  }
   if (auto stored = directory_of(future->health).replicas().sync(replica_key(log)); !stored)
     return stored.error();
   const std::string path = future->health->path() + "/" + partition.str();

@@ -49,8 +49,11 @@ bool roll_was_not_flushed(const LogEvidence& log, const SegmentEvidence& segment
 
 GapCause cause_of_gap(const LogEvidence& log, const SegmentEvidence& segment) {
   using Index = SegmentEvidence::Index;
-  if (was_cleaned(log, segment) || segment.next_base - segment.base > kJudgedSpanMax)
-    return GapCause::compaction;
+  if (segment.next_base - segment.base > kJudgedSpanMax) return GapCause::compaction;
+  // A future log has its original's cleaner offset, also for the part that it has not flushed.
+  if (log.is_future && !segment.has_end_snapshot && !was_synced(log, segment))
+    return GapCause::lost_tail;
+  if (was_cleaned(log, segment)) return GapCause::compaction;
   if (roll_was_not_flushed(log, segment)) return GapCause::lost_tail;
   if (segment.index == Index::lists_the_gap)
     return segment.is_old ? GapCause::unknown : GapCause::lost_tail;

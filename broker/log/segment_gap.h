@@ -23,6 +23,7 @@ struct LogEvidence {
   std::optional<Offset> first_dirty;     // From the cleaner's checkpoint.
   bool is_compacted = false;             // cleanup.policy contains compact.
   bool has_other_gaps = false;           // Some batches of a segment are not consecutive.
+  bool is_future = false;                // It is the copy of a log that moves to this directory.
   bool has_topic_id = false;
   bool has_epoch_checkpoint = false;  // The first flush of a log with batches writes it.
   bool has_derived_files = false;     // Some segment has an index or a producer snapshot.

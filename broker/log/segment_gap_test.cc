@@ -115,6 +115,31 @@ TEST(SegmentGap, H71TheIndexOfACleanShutdownCanFitLaterBatchesToo) {
   }
 }
 
+TEST(SegmentGap, H71TheIndexOfAShutdownThatWasKilledDoesNotProveALaterRoll) {
+  for (const bool has_checkpoint : {false, true}) {
+    GapLog on(/*compacted=*/true);
+    on.has_checkpoint = has_checkpoint;
+    on.fill_to(6);
+    ASSERT_TRUE(on.log->flusher().close().ok());
+    const int64_t checkpoint = has_checkpoint ? 5 : 0;
+    ASSERT_EQ(on.end_after_crash(checkpoint), 6);
+    on.fill_to(10);
+    on.shorten(4, 2);
+    EXPECT_EQ(on.end_after_crash(checkpoint), 6) << has_checkpoint;
+  }
+}
+
+TEST(SegmentGap, H71TheCleanerOffsetOfAMovingLogDoesNotExcuseAGapInItsCopy) {
+  GapLog on(/*compacted=*/true);
+  on.directory = "/data/topic-0.0123456789abcdef0123456789abcdef-future";
+  ASSERT_TRUE(on.disk.make_directories(on.directory).ok());
+  on.open(false, Offset(0));
+  on.fill_to(10);
+  on.shorten(4, 2);
+  on.first_dirty = Offset(1000);
+  EXPECT_EQ(on.end_after_crash(0), 6);
+}
+
 TEST(SegmentGap, AnIndexThatReachesTheRecoveryPointIsFromARoll) {
   GapLog on(/*compacted=*/true);
   on.fill_to(10);
