@@ -79,7 +79,7 @@ void correct_checkpoints(LogDirectory& directory, LogTable& logs) {
     };
     // LogTable reports a failed write to the directory.
     if (std::ranges::any_of(logs.all_in(directory), is_wrong))
-      (void)logs.write_checkpoint(directory, which);
+      (void)logs.write_checkpoint(directory, which, NewZeroes::omit);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "broker/log/batch_scanner.h"
 #include "broker/log/log_names.h"
@@ -52,18 +53,18 @@ Result<ExaminedIndex> examine_index(Disk& disk, const Segment& segment, Offset e
   return ExaminedIndex{Index::finished, segment.base_offset() + span};
 }
 
-Result<bool> time_index_reaches(Disk& disk, const std::vector<DirectoryEntry>& files,
-                                const Segment& segment, Offset offset) {
-  const DirectoryEntry* entry =
-      find_entry(files, segment_file_name(segment.base_offset(), ".timeindex"));
-  if (entry == nullptr) return false;
-  std::array<uint8_t, 4> relative_offset{};
-  if (entry->size < std::ssize(relative_offset)) return segment.base_offset() > offset;
+Result<bool> time_index_reaches(Disk& disk, const Segment& segment, Offset offset) {
   const auto file = disk.open(segment.path(".timeindex"), Disk::Open::read);
   if (!file) return file.error();
-  const auto read = (*file)->read_at(relative_offset, entry->size - std::ssize(relative_offset));
+  const auto size = (*file)->size();
+  if (!size) return size.error();
+  std::array<uint8_t, 4> last_field{};
+  if (*size < std::ssize(last_field)) return segment.base_offset() > offset;
+  const auto read = (*file)->read_at(last_field, *size - std::ssize(last_field));
   if (!read) return read.error();
-  return segment.base_offset() + load_be<int32_t>(relative_offset.data()) >= offset;
+  const auto relative_offset = load_be<int32_t>(last_field.data());
+  const bool is_padded = relative_offset == 0 && std::cmp_greater(*size, TimeIndex::kEntryBytes);
+  return !is_padded && segment.base_offset() + relative_offset >= offset;
 }
 
 Result<bool> has_inner_gaps(const Segment& segment) {

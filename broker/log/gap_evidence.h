@@ -28,10 +28,9 @@ struct ExaminedIndex {
 Result<ExaminedIndex> examine_index(Disk& disk, const Segment& segment, Offset end,
                                     int64_t largest_timestamp);
 
-// Returns true if the time index of `segment` exists and may list `offset` or a later one. It reads
-// only the last entry.
-Result<bool> time_index_reaches(Disk& disk, const std::vector<DirectoryEntry>& files,
-                                const Segment& segment, Offset offset);
+// Returns true if the time index of `segment` may list `offset` or a later one. It reads only the
+// last entry. An index that Kafka has padded never counts as finished, so the result is false.
+Result<bool> time_index_reaches(Disk& disk, const Segment& segment, Offset offset);
 
 // Returns true if the valid batches of a sealed segment do not have consecutive offsets from its
 // base offset on.

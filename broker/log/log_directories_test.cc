@@ -1070,13 +1070,14 @@ TEST(LogDirectories, H71CheckpointsAboveTheLogEndAreLoweredAtTheStart) {
     life.start();
     const auto log = life.create("t");
     for (int i = 0; i < 5; ++i) ASSERT_TRUE(life.append(log).ok());
+    ASSERT_TRUE(life.append(life.create("without-entry")).ok());
     disk.kill();
   }
   const std::string recovery_points = "/a/recovery-point-offset-checkpoint", cleaner_offsets = "/a/cleaner-offset-checkpoint";
   for (const std::string& path : {recovery_points, cleaner_offsets}) ASSERT_TRUE(disk.replace_file(path, bytes_of("0\n1\nt 0 900\n")).ok());
   Life life(disk, {"/a"});
   life.start();
-  EXPECT_EQ(decode_offset_checkpoint(**disk.read_file(recovery_points))->at(kT0), Offset(5));
+  EXPECT_EQ(*decode_offset_checkpoint(**disk.read_file(recovery_points)), (OffsetCheckpoint{{kT0, Offset(5)}}));
   EXPECT_EQ(decode_offset_checkpoint(**disk.read_file(cleaner_offsets))->at(kT0), Offset(0));
 }
 

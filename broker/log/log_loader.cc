@@ -388,9 +388,10 @@ Status LogLoader::remove_misleading_index(Offset end) {
   if (!listed) return listed.error();
   const Segment& active = *log_->local_.list().back();
   const Offset recovery_point = opening_.has_recovery_point ? std::min(opening_.recovery_point, end) : Offset(-1);
-  const auto misleads = time_index_reaches(disk_, **listed, active, recovery_point);
-  if (!misleads) return misleads.error();
-  if (!*misleads) return {};
+  if (find_entry(**listed, segment_file_name(active.base_offset(), ".timeindex")) == nullptr) return {};
+  const auto misleads = time_index_reaches(disk_, active, recovery_point);
+  if (misleads.code() == kOutOfDescriptors) return misleads.error();
+  if (misleads.ok() && !*misleads) return {};
   if (auto status = disk_.remove(active.path(".timeindex")); !status) return status;
   entries_.reset();
   return disk_.sync_directory(opening_.directory);

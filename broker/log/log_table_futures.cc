@@ -109,9 +109,9 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
     return PartitionLogPtr();
   }
   Log& log = future->log();
-  // The original's cleaner offset does not apply to the records that will be appended here.
-  if (log.compaction().first_dirty() > log.log_end()) {
-    log.compaction().set_first_dirty(log.log_end());
+  // Recovery would take the original's cleaner offset as an excuse for a lost tail of this log.
+  if (const auto first_dirty = log.compaction().first_dirty()) {
+    log.compaction().set_first_dirty(std::min(*first_dirty, log.local().recovery_point()));
     future->update_view();
     if (auto written = write_checkpoint(directory_of(future->health), Checkpoint::first_dirty);
         !written)
