@@ -172,7 +172,7 @@ run_long_part() {
     bare-systems) step "bare systems" bare-install-test ;;
     arm64) step arm64 arm64-test ;;
     simulation)
-      step simulation VARIANT=shipped simulation SEEDS=1-250
+      step simulation VARIANT=shipped simulation SEEDS=1-1000
       step "simulation of links" VARIANT=shipped simulation LINKS=1 SEEDS=1-40
       step "simulation of restores" VARIANT=shipped simulation RESTORES=1 SEEDS=1-1000
       step "simulation of network cuts" VARIANT=shipped simulation CUTS=1 SEEDS=1-5000
