@@ -64,14 +64,17 @@ void raise_leader_epoch(const TopicPartition& tp, const StoredZnode& znode,
 }
 
 // Returns true if the controller has removed replicas of the topic from this broker. A distrusted
-// replica is in the same record, but stays assigned.
-bool has_removed_replicas(const StoredZnode& znode, const znodes::Topic& topic, BrokerId broker) {
+// replica is in the same record, but stays assigned. `id` is the topic id of the broker's logs.
+bool has_removed_replicas(const StoredZnode& znode, const znodes::Topic& topic, const TopicId& id,
+                          BrokerId broker) {
   if (!znode.exists) return false;
   const auto record = znodes::parse_removal_record(znode.path, znode.data.value_or(""));
   return !record || std::ranges::any_of(*record, [&](const auto& each) {
+    const znodes::RemovedReplica& replica = each.second;
+    if (replica.distrust == znodes::Distrust::none) return true;
+    if (!id.is_zero() && !replica.topic_id.is_zero() && replica.topic_id != id) return false;
     const auto replicas = topic.partitions.find(each.first);
-    return each.second.distrust == znodes::Distrust::none || replicas == topic.partitions.end() ||
-           std::ranges::count(replicas->second, broker) == 0;
+    return replicas == topic.partitions.end() || std::ranges::count(replicas->second, broker) == 0;
   });
 }
 
@@ -253,6 +256,7 @@ void MetadataRecovery::skip_producer_ids() {
 }
 
 void MetadataRecovery::recover_next_topic() {
+  if (replacement_) return replace_topic(*std::exchange(replacement_, std::nullopt));
   if (logs_.topics.empty()) return finish();
   const LocalLogs::Topic topic = logs_.topics.begin()->first;
   LocalLogs::Logs& left = logs_.topics.begin()->second;
@@ -292,11 +296,13 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     return ops;
   }
   // These removals are newer than the logs.
-  if (has_removed_replicas(removals, *stored, logs_.broker) &&
+  if (has_removed_replicas(removals, *stored, topic.id, logs_.broker) &&
       (generation_.is_confirmed || !settings_.is_ahead))
     return ops;
-  if (!topic.id.is_zero() && !stored->id.is_zero() && stored->id != topic.id)
-    return resolve_other_id(topic.name, logs, znode, *stored);
+  if (!topic.id.is_zero() && !stored->id.is_zero() && stored->id != topic.id) {
+    resolve_other_id({topic, logs, *stored, znode.stat.czxid});
+    return ops;
+  }
   if (!znode.exists) ops = recover_configs(topic, logs.is_tiered, config);
   if (!ops) return ops;
   // The request is for an earlier topic of this name.
@@ -351,25 +357,68 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
 
 // The topic was deleted and created again. Two zxids show which topic is the newer one only if the
 // znode is from the history that this broker has seen.
-MetadataRecovery::Ops MetadataRecovery::resolve_other_id(const std::string& name,
-                                                         const LocalLogs::Logs& logs,
-                                                         const StoredZnode& znode,
-                                                         const znodes::Topic& stored) {
-  const bool is_comparable = logs.topic_created >= 0 && znode.stat.czxid < settings_.common_zxid;
-  if (settings_.is_ahead && !is_comparable && logs.may_have_records)
-    conflicts_.push_back(name + " (" + stored.id.str() + " in ZooKeeper)");
-  if (!settings_.is_ahead || !is_comparable || logs.topic_created <= znode.stat.czxid)
+void MetadataRecovery::resolve_other_id(const Replacement& candidate) {
+  if (!settings_.is_ahead) return;
+  const int64_t created = candidate.logs.topic_created;
+  if (created < 0 || candidate.earlier_created >= settings_.common_zxid)
+    return add_conflict(candidate);
+  if (created > candidate.earlier_created) replacement_ = candidate;
+}
+
+void MetadataRecovery::add_conflict(const Replacement& candidate) {
+  if (candidate.logs.may_have_records)
+    conflicts_.insert(candidate.topic.name + " (" + candidate.earlier.id.str() + " in ZooKeeper)");
+}
+
+void MetadataRecovery::replace_topic(const Replacement& replacement) {
+  std::vector paths{znodes::topic_path(replacement.topic.name)};
+  for (const auto& [index, replicas] : replacement.earlier.partitions)
+    paths.push_back(znodes::partition_state_path(replacement.topic.name, index));
+  edit(std::move(paths),
+       std::bind_front(&MetadataRecovery::remove_earlier_topic, this, replacement),
+       then(&MetadataRecovery::recover_next_topic));
+}
+
+// `now` has the topic's znode, followed by the states of its partitions.
+MetadataRecovery::Ops MetadataRecovery::remove_earlier_topic(const Replacement& replacement,
+                                                             const StoredZnodes& now) {
+  const std::string& name = replacement.topic.name;
+  if (!now[0].exists || now[0].stat.czxid != replacement.earlier_created) {
+    LocalLogs::Logs& left = logs_.topics.emplace(replacement.topic, replacement.logs).first->second;
+    left.partitions.insert(replacement.logs.partitions.begin(), replacement.logs.partitions.end());
     return std::vector<ZkOp>();
+  }
+  if (may_have_had_leader(replacement, now)) {
+    add_conflict(replacement);
+    return std::vector<ZkOp>();
+  }
   settings_.report("Remove the topic " + name + " of the backup, which a newer one has replaced.");
   const auto remove = [this](const std::string& path) {
     session_.remove(path, kAnyVersion, [](ZkOutcome) {});
   };
-  for (const auto& [index, replicas] : stored.partitions) {
+  for (const auto& [index, replicas] : replacement.earlier.partitions) {
     remove(znodes::partition_state_path(name, index));
     remove(znodes::partition_path(name, index));
   }
   remove(znodes::topic_partitions_path(name));
-  return std::vector{znode.remove()};
+  return std::vector{now[0].remove()};
+}
+
+// If the cluster has gone on without this broker, clients may have written to the topic of the
+// backup for any length of time. Only an operator can then choose between the two topics.
+bool MetadataRecovery::may_have_had_leader(const Replacement& replacement,
+                                           const StoredZnodes& now) const {
+  // A later generation marks all states again, and so hides the elections of the missed one.
+  if (generation_.number - 1 > settings_.stamp.value_or(MetadataStamp()).generation) return true;
+  if (!generation_.is_applied) return false;
+  auto read = now.begin() + 1;
+  for (const auto& [index, replicas] : replacement.earlier.partitions) {
+    const StoredZnode& znode = *read++;
+    const auto state =
+        znodes::parse_partition_state({replacement.topic.name, index}, znode.data.value_or(""));
+    if (znode.exists && !(state && state->eligibility.is_restored)) return true;
+  }
+  return false;
 }
 
 // A config znode without a topic is a leftover of an earlier topic, so it is replaced.
@@ -397,7 +446,8 @@ void MetadataRecovery::finish() {
               "These topics were deleted and created again, so ZooKeeper and the logs of this "
               "broker have different topic ids: " +
                   joined(conflicts_, ", ") +
-                  ". The id of a log is in its partition.metadata. "
+                  ". The id of a log is in its partition.metadata. Both topics may have records "
+                  "that you need. "
                   "To keep the topic of these logs, run `deleteall /brokers/topics/TOPIC` in "
                   "zookeeper-shell.sh. Otherwise move these logs out of the log directories. "
                   "Then try again."});

@@ -73,6 +73,13 @@ class MetadataRecovery {
 
  private:
   using Ops = Result<std::vector<ZkOp>>;
+  // ZooKeeper has an earlier topic with the name of these logs.
+  struct Replacement {
+    LocalLogs::Topic topic;
+    LocalLogs::Logs logs;
+    znodes::Topic earlier;
+    int64_t earlier_created = -1;  // a zxid
+  };
 
   // Returns a callback that runs `next` after a success, and otherwise ends the recovery.
   Function<void(Status)> then(void (MetadataRecovery::*next)());
@@ -89,8 +96,11 @@ class MetadataRecovery {
 
   Ops recover_topic(const LocalLogs::Topic& topic, const LocalLogs::Logs& logs,
                     const StoredZnodes& now);
-  Ops resolve_other_id(const std::string& name, const LocalLogs::Logs& logs,
-                       const StoredZnode& znode, const znodes::Topic& stored);
+  void resolve_other_id(const Replacement& candidate);
+  void add_conflict(const Replacement& candidate);
+  void replace_topic(const Replacement& replacement);
+  Ops remove_earlier_topic(const Replacement& replacement, const StoredZnodes& now);
+  bool may_have_had_leader(const Replacement& replacement, const StoredZnodes& now) const;
   Ops recover_configs(const LocalLogs::Topic& topic, bool is_tiered, const StoredZnode& znode);
 
   ZookeeperSession& session_;
@@ -99,7 +109,8 @@ class MetadataRecovery {
   Function<void(Status)> done_;
   znodes::Generation generation_;
   ControllerEpoch ended_term_{0};
-  std::vector<std::string> conflicts_;
+  std::optional<Replacement> replacement_;  // It precedes the remaining topics.
+  std::set<std::string> conflicts_;
   Scope scope_;
 };
 

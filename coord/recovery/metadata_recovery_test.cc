@@ -8,6 +8,7 @@
 #include "coord/znodes/config.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
+#include "coord/znodes/removed_replica.h"
 #include "protocol/base/testing/manual_loop.h"
 
 namespace quokka {
@@ -210,6 +211,54 @@ TEST_F(MetadataRecoveryTest, ATopicReplacesThatOfTheBackupOnlyIfItIsKnownToBeNew
   ASSERT_TRUE(start(2, other, {{kFirst}, created + 9}));
   EXPECT_EQ(topic().id, other);
   EXPECT_EQ(topic().partitions.at(kFirst), std::vector{BrokerId(2)});
+}
+
+// The backup has a topic that was replaced by one whose only log is on broker 2.
+class LateNewerTopicTest : public MetadataRecoveryTest {
+ protected:
+  void SetUp() override {
+    restore_backup();
+    ASSERT_TRUE(start(1, kOrdersId, {{kFirst, kSecond}}));
+    created_ = zookeeper_.stat(znodes::topic_path("orders")).czxid;
+    common_zxid_ = created_ + 1;
+    mark_generation_applied(session_, 1);
+    ASSERT_TRUE(await([&](auto done) { confirm_restore(session_, 1, done); }));
+  }
+  void elect_second_partition() {
+    zookeeper_.put(
+        znodes::partition_state_path("orders", kSecond),
+        znodes::encode(znodes::PartitionState{.leader = BrokerId(1), .isr = {BrokerId(1)}}));
+  }
+  Status start_late(int32_t broker) { return start(broker, kNewerId, {{kFirst}, created_ + 9}); }
+
+  static constexpr PartitionIndex kSecond{1};
+  static constexpr TopicId kNewerId{8, 8};
+  int64_t created_ = -1;
+};
+
+TEST_F(LateNewerTopicTest, ItReplacesATopicThatHasHadNoLeader) {
+  ASSERT_TRUE(start_late(2));
+  EXPECT_EQ(topic().id, kNewerId);
+}
+
+TEST_F(LateNewerTopicTest, OnlyTheOperatorRemovesATopicThatHasHadALeader) {
+  elect_second_partition();
+  zookeeper_.put(znodes::removal_record_path(BrokerId(2), "orders"),
+                 znodes::encode_removal_record(
+                     {{kFirst, {kOrdersId, LeaderEpoch(5), znodes::Distrust::if_mixed}}}));
+  EXPECT_EQ(start_late(2).code(), ErrorCode::INCONSISTENT_TOPIC_ID);
+  EXPECT_EQ(topic().id, kOrdersId);
+
+  zookeeper_.erase(znodes::topic_path("orders"));
+  ASSERT_TRUE(start_late(2));
+  ASSERT_TRUE(zookeeper_.has(znodes::topic_path("orders")));
+  EXPECT_EQ(topic().id, kNewerId);
+}
+
+TEST_F(LateNewerTopicTest, ABrokerThatWasNotAwaitedRemovesNoTopic) {
+  elect_second_partition();
+  EXPECT_EQ(start_late(3).code(), ErrorCode::INCONSISTENT_TOPIC_ID);
+  EXPECT_EQ(topic().id, kOrdersId);
 }
 
 TEST_F(MetadataRecoveryTest, TheConfirmationLeavesNoGapForThePartitionOfALostBroker) {
