@@ -105,8 +105,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
  private:
   // What has to happen before the next read.
   enum class ReadWait { none, bytes, budget };
-  // While it is `running`, a thread of the pool has the transport, and the loop must not use it. pump() may still run, because no response
-  // exists yet and read_wait_ stays `bytes`.
+  // The state of the TLS handshake. While it is `running`, a pool thread performs one step, and the loop must not use the transport. pump() is
+  // safe meanwhile: there is no response to write, and it does not read while read_wait_ is `bytes`.
   enum class Handshake { waiting, running, complete };
   struct Slot {
     std::shared_ptr<Exchange> exchange;  // empty while a handler has the request

@@ -7,9 +7,10 @@
 
 namespace quokka {
 
-// The key exchange and the signature of a handshake can take milliseconds, which a request would
-// wait for each time it needs the loop. A step is the part of a handshake between two waits for the
-// peer. Only one step per loop is in the pool, so that the others wait here, in the order of turns.
+// The key exchange and the signature of a handshake take milliseconds of CPU time. On the loop,
+// they would delay the requests of connected clients. A step is the part of a handshake between two
+// waits for the peer. Only one step per loop is in the pool, so that the others wait here, in the
+// order of turns.
 //
 // A Lane owns it, and only that lane's loop calls it.
 class HandshakeQueue {
