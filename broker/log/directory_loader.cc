@@ -71,15 +71,20 @@ Offset end_of_unrecorded_purges(LogDirectory& directory, const TopicPartition& p
 // are appended. It also needs a recovery point to recognize the index of a clean shutdown.
 void correct_checkpoints(LogDirectory& directory, LogTable& logs) {
   for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::first_dirty}) {
-    const auto is_wrong = [&](const PartitionLogPtr& log) {
+    std::vector<PartitionLogPtr> wrong = logs.all_in(directory);
+    std::erase_if(wrong, [&](const PartitionLogPtr& log) {
       const auto stored = directory.checkpoint(which).stored_offset(log->partition);
       const MutexLock lock(*log->mutex);
       const auto actual = checkpointed_offset(*log->log, which);
-      return stored.value_or(Offset(0)) != actual.value_or(Offset(0));
-    };
-    // LogTable reports a failed write to the directory.
-    if (std::ranges::any_of(logs.all_in(directory), is_wrong))
-      (void)logs.write_checkpoint(directory, which, NewZeroes::omit);
+      return stored.value_or(Offset(0)) == actual.value_or(Offset(0));
+    });
+    if (wrong.empty() || logs.write_checkpoint(directory, which)) continue;
+    // As after a truncation, these logs reject appends until LogUpkeep has repeated the write.
+    for (const PartitionLogPtr& log : wrong) {
+      const MutexLock lock(*log->mutex);
+      log->log->truncation().on_sync_failed();
+    }
+    directory.health()->want_truncations_synced();
   }
 }
 

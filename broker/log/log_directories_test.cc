@@ -1070,7 +1070,6 @@ TEST(LogDirectories, H71CheckpointsAboveTheLogEndAreLoweredAtTheStart) {
     life.start();
     const auto log = life.create("t");
     for (int i = 0; i < 5; ++i) ASSERT_TRUE(life.append(log).ok());
-    ASSERT_TRUE(life.append(life.create("without-entry")).ok());
     disk.kill();
   }
   const std::string recovery_points = "/a/recovery-point-offset-checkpoint", cleaner_offsets = "/a/cleaner-offset-checkpoint";
@@ -1079,6 +1078,34 @@ TEST(LogDirectories, H71CheckpointsAboveTheLogEndAreLoweredAtTheStart) {
   life.start();
   EXPECT_EQ(*decode_offset_checkpoint(**disk.read_file(recovery_points)), (OffsetCheckpoint{{kT0, Offset(5)}}));
   EXPECT_EQ(decode_offset_checkpoint(**disk.read_file(cleaner_offsets))->at(kT0), Offset(0));
+}
+
+TEST(LogDirectories, H71ALogRejectsAppendsUntilItsCheckpointIsLowered) {
+  MemoryDisk disk;
+  {
+    Life life(disk, {"/a"});
+    life.start();
+    for (const char* topic : {"t", "other"}) ASSERT_TRUE(life.append(life.create(topic)).ok());
+    disk.kill();
+  }
+  const std::string cleaner_offsets = "/a/cleaner-offset-checkpoint";
+  ASSERT_TRUE(disk.replace_file(cleaner_offsets, bytes_of("0\n1\nt 0 900\n")).ok());
+  // The loader syncs a directory for the first time when it has loaded the logs.
+  Life life(disk, {"/a"});
+  ASSERT_TRUE(life.open().ok());
+  ASSERT_TRUE(life.directories.bind_identity(kCluster, BrokerId(1)).ok());
+  disk.set_out_of_descriptors(true, "sync_directory");
+  life.begin_load();
+  life.run();
+  ASSERT_TRUE(life.report && life.report->ok());
+  life.directories.start([](const LogDirectories::Failed&) {});
+  disk.set_out_of_descriptors(false);
+  const auto log = life.directories.logs().find(kT0);
+  EXPECT_FALSE(life.append(log).ok());
+  EXPECT_TRUE(life.append(life.create("other")).ok());
+  life.advance(Duration::seconds(5));
+  EXPECT_EQ(decode_offset_checkpoint(**disk.read_file(cleaner_offsets))->at(kT0), Offset(0));
+  EXPECT_TRUE(life.append(log).ok());
 }
 
 TEST(LogDirectories, F30DamagedCheckpointsAreNotedAndDoNotHarm) {

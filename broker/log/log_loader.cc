@@ -74,8 +74,14 @@ Result<std::unique_ptr<Log>> LogLoader::open() {
   if (auto status = find_segments(); !status) return status.error();
   if (auto status = load_segments(); !status) return status.error();
   if (auto status = finish(); !status) return status.error();
+  if (auto status = reindex_around_gaps(); !status) return status.error();
   log_->files_.place()->report_read_errors_to(opening_.health);
   return std::move(log_);
+}
+
+bool LogLoader::is_future() const {
+  const auto name = parse_directory_name(opening_.directory.substr(opening_.directory.rfind('/') + 1));
+  return name && name->kind == DirectoryName::Kind::future;
 }
 
 Result<const std::vector<DirectoryEntry>*> LogLoader::entries() {
@@ -245,6 +251,7 @@ Status LogLoader::find_segments() {
   if (!listed) return listed.error();
   for (const DirectoryEntry& entry : **listed)
     if (const auto base = parse_segment_file_name(entry.name, ".log")) found_.push_back({*base, entry.size, entry.modified_ms});
+  is_being_reindexed_ = find_entry(**listed, kReindexingFile) != nullptr;
   if (auto status = apply_tier_mark(); !status) return status;
   const bool is_tiered = guard_on("T4") && log_->config()->remote_storage_enable;
   if (!found_.empty() && !is_tiered) log_->offsets_.load_log_start(std::max(log_->log_start(), found_.front().base));
@@ -415,6 +422,7 @@ Result<LogLoader::Evidence> LogLoader::gather_evidence(size_t index, const Recov
   log.has_topic_id = log_->topic_.metadata().has_value();
   // The flush of a log without batches may write a checkpoint without entries, which counts as none.
   log.has_epoch_checkpoint = stored_epochs_ ? !stored_epochs_->entries().empty() : find_entry(**listed, "leader-epoch-checkpoint") != nullptr;
+  log.is_being_reindexed = is_being_reindexed_;
   log.has_derived_files = has_derived_files(**listed, found_[index].base);
   log.is_checkpointed_in_first_segment = log.recovery_point && found_[0].base < *log.recovery_point && *log.recovery_point <= found_[1].base;
 
@@ -448,6 +456,7 @@ Status LogLoader::check_gap(size_t index, Recovered& recovered) {
     recovered.outcome = Recovered::Outcome::cut;
     return remove_behind(index);
   }
+  kept_gaps_.push_back(*evidence);
   if (cause == GapCause::compaction) has_gaps_ = true;
   if (cause == GapCause::unknown)
     note("keeping a gap that compaction or a power failure may have left: " + gap +
@@ -733,6 +742,27 @@ Status LogLoader::finish() {
   if (!found_.empty()) log.local_.active().set_modified({found_.back().modified_ms});
   log.set_high_watermark(opening_.high_watermark);
   return {};
+}
+
+// A gap may have been kept only because the log has no indexes at all, or because of a cleaner offset that was just lowered. That ends with the
+// next flush or checkpoint, so the indexes and the snapshot around such a gap must be durable first.
+Status LogLoader::reindex_around_gaps() {
+  const auto would_be_truncated = [this](Evidence gap) {
+    gap.log.has_derived_files = true;
+    gap.log.recovery_point = log_->local().recovery_point();
+    gap.log.first_dirty = log_->compaction().first_dirty();
+    return cause_of_gap(gap.log, gap.segment) == GapCause::lost_tail;
+  };
+  if (!is_being_reindexed_ && std::ranges::none_of(kept_gaps_, would_be_truncated)) return {};
+  if (const auto marker = disk_.open(path(kReindexingFile), Disk::Open::create); !marker) return marker.error();
+  if (auto status = disk_.sync_directory(opening_.directory); !status) return status;
+  if (auto flush = log_->flusher().begin_flush()) {
+    const Status status = flush->run();
+    log_->flusher().end_flush(*std::move(flush), status);
+    if (!status) return status;
+  }
+  if (auto status = disk_.remove(path(kReindexingFile)); !status) return status;
+  return disk_.sync_directory(opening_.directory);
 }
 
 }  // namespace quokka

@@ -41,7 +41,7 @@ class LogLoader {
 
   // The files of the log: listed once, and again after the loader has changed which there are.
   Result<const std::vector<DirectoryEntry>*> entries();
-  bool is_future() const { return opening_.directory.ends_with("-future"); }
+  bool is_future() const;
   Status make_order();
   Status complete_swap(Names& names);
   Result<std::optional<std::string>> read_if_listed(std::string_view name);
@@ -74,6 +74,7 @@ class LogLoader {
   void finish_epochs();
   Status load_producers(Offset end, bool skip_without_snapshot);
   Status finish();
+  Status reindex_around_gaps();
 
   std::string path(std::string_view name) const { return opening_.directory + "/" + std::string(name); }
   void note(std::string text) { recovery_.notes.push_back(opening_.partition.str() + ": " + std::move(text)); }
@@ -84,6 +85,8 @@ class LogLoader {
   std::unique_ptr<Log> log_;
   std::optional<std::vector<DirectoryEntry>> entries_;
   std::vector<Found> found_;
+  std::vector<Evidence> kept_gaps_;
+  bool is_being_reindexed_ = false;
   bool has_gaps_ = false;                      // between batches that recovery has read
   std::optional<LeaderEpochs> stored_epochs_;  // nullopt: the checkpoint is missing, empty or damaged
   std::optional<BatchEpochs> batch_epochs_;    // while epochs are read

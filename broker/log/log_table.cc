@@ -611,16 +611,9 @@ OffsetCheckpoint LogTable::collect(LogDirectory& directory, Checkpoint which) co
   return offsets;
 }
 
-Status LogTable::write_checkpoint(LogDirectory& directory, Checkpoint which, NewZeroes zeroes) {
-  CheckpointFile& file = directory.checkpoint(which);
-  const Status status = file.write([&] {
-    OffsetCheckpoint offsets = collect(directory, which);
-    if (zeroes == NewZeroes::omit)
-      std::erase_if(offsets, [&](const auto& entry) {
-        return entry.second == Offset(0) && !file.stored_offset(entry.first);
-      });
-    return offsets;
-  });
+Status LogTable::write_checkpoint(LogDirectory& directory, Checkpoint which) {
+  const Status status =
+      directory.checkpoint(which).write([&] { return collect(directory, which); });
   if (status.ok()) return {};
   directory.on_error(status.error());
   return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};

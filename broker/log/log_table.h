@@ -28,10 +28,6 @@
 
 namespace quokka {
 
-// Whether a checkpoint gets the offset 0 for a log that had no entry at the start. Recovery takes
-// any entry as a sign that the log's missing indexes were never written, and not deleted by hand.
-enum class NewZeroes : uint8_t { write, omit };
-
 // A partition whose log is unusable although its log directory is online: the log is damaged,
 // unreadable or present in two directories. Its files are left untouched and it is reported as an
 // offline replica. No other log replaces it until an operator repairs it or its topic is deleted.
@@ -121,8 +117,7 @@ class LogTable {
                                 std::optional<Offset> from = std::nullopt);
   // Writes the offsets of all logs in the directory. They are durable when this returns
   // successfully.
-  Status write_checkpoint(LogDirectory& directory, Checkpoint which,
-                          NewZeroes zeroes = NewZeroes::write);
+  Status write_checkpoint(LogDirectory& directory, Checkpoint which);
   // Closes the logs in the directory and writes its checkpoints. Returns false if anything failed.
   // The logs must no longer be in use.
   bool close_all_in(LogDirectory& directory);

@@ -109,7 +109,8 @@ Result<PartitionLogPtr> LogTable::adopt_future(const TopicPartition& partition,
     return PartitionLogPtr();
   }
   Log& log = future->log();
-  // Recovery would take the original's cleaner offset as an excuse for a lost tail of this log.
+  // Recovery keeps any gap below the cleaner offset. This log has its original's cleaner offset, so
+  // a power failure could leave a hole in the part that is not flushed.
   if (const auto first_dirty = log.compaction().first_dirty()) {
     log.compaction().set_first_dirty(std::min(*first_dirty, log.local().recovery_point()));
     future->update_view();

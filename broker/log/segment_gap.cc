@@ -30,6 +30,7 @@ bool index_may_be_from_shutdown(const LogEvidence& log, const SegmentEvidence& s
 // Operators sometimes delete indexes and snapshots, or copy bare segments. A missing file proves
 // nothing in that case.
 bool missing_files_count(const LogEvidence& log) {
+  if (log.is_being_reindexed) return false;
   const bool was_never_flushed = log.has_topic_id && !log.has_epoch_checkpoint;
   if (log.has_derived_files || was_never_flushed || log.is_checkpointed_in_first_segment)
     return true;

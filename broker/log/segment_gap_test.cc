@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/log/log_names.h"
+#include "broker/log/segment_gap.h"
 #include "broker/log/testing/test_log.h"
 
 namespace quokka::segment_gap_test {
@@ -215,6 +216,71 @@ TEST(SegmentGap, NothingIsDeletedIfSomebodyHasRemovedTheEvidence) {
   EXPECT_EQ(on.end_after_crash(0), 10);
   ASSERT_EQ(on.recovery.notes.size(), 1u);
   EXPECT_NE(on.recovery.notes[0].find("keeping a gap"), std::string::npos);
+}
+
+TEST(SegmentGap, AGapSurvivesACrashWhileDeletedIndexesAreWrittenAgain) {
+  bool has_crashed = true;
+  for (int crash_at = 0; has_crashed; ++crash_at) {
+    GapLog on(/*compacted=*/true);
+    on.fill_to(10);
+    ASSERT_TRUE(on.flush().ok());
+    on.clean_tail();
+    on.remove_all("index");
+    on.remove_all(".snapshot");
+    on.has_checkpoint = false;
+    on.log.reset();
+
+    int operations = 0;
+    on.disk.set_fault([&](const MemoryDisk::Operation&) { return operations++ >= crash_at; });
+    if (const auto log = on.try_open(false, Offset(0)))
+      if (auto flush = (*log)->flusher().begin_flush()) (void)flush->run();
+    has_crashed = operations > crash_at;
+    on.disk.set_fault(nullptr);
+
+    ASSERT_EQ(on.end_after_crash(0), 10) << "crash at operation " << crash_at;
+    EXPECT_EQ(on.file(std::string(kReindexingFile)), "(none)");
+  }
+}
+
+TEST(SegmentGap, AGapWithoutIndexesSurvivesTheCorrectionOfItsCleanerOffset) {
+  GapLog on(/*compacted=*/true);
+  on.fill_to(10);
+  ASSERT_TRUE(on.flush().ok());
+  on.clean_tail();
+  on.remove_all("index");
+  on.remove_all(".snapshot");
+  on.first_dirty = Offset(1000);
+  ASSERT_EQ(on.end_after_crash(1), 10);
+  on.first_dirty = on.log->compaction().first_dirty();
+  EXPECT_EQ(on.end_after_crash(1), 10);
+}
+
+TEST(SegmentGap, H71ASnapshotThatRecoveryRemovedDoesNotComeBack) {
+  GapLog on;
+  on.fill_to(2);
+  ASSERT_TRUE(on.flush().ok());
+  const std::string snapshot = GapLog::name(4, ".snapshot");
+  ASSERT_TRUE(on.disk.replace_file(on.directory + "/" + snapshot, bytes_of("stale")).ok());
+  ASSERT_EQ(on.end_after_crash(2), 2);
+  on.disk.lose_power();
+  EXPECT_EQ(on.file(snapshot), "(none)");
+}
+
+TEST(SegmentGap, RecoveryLeavesAPaddedIndexAndRemovesAnUnreadableOne) {
+  GapLog on;
+  on.fill_to(2);
+  on.has_checkpoint = false;
+  const std::string index = GapLog::name(0, ".timeindex"), padding(240, '\0');
+  on.write_file(index, padding);
+  ASSERT_EQ(on.end_after_crash(0), 2);
+  EXPECT_EQ(on.file(index), padding);
+
+  on.disk.set_fault([](const MemoryDisk::Operation& operation) {
+    return operation.name == "open" && operation.path.ends_with(".timeindex");
+  });
+  ASSERT_EQ(on.end_after_crash(0), 2);
+  on.disk.set_fault(nullptr);
+  EXPECT_EQ(on.file(index), "(none)");
 }
 
 TEST(SegmentGap, H71AGapThatAFollowerCopiesAtARollSurvivesAKill) {
