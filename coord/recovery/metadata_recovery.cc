@@ -71,8 +71,8 @@ bool has_removed_replicas(const StoredZnode& znode, const znodes::Topic& topic, 
   const auto record = znodes::parse_removal_record(znode.path, znode.data.value_or(""));
   return !record || std::ranges::any_of(*record, [&](const auto& each) {
     const znodes::RemovedReplica& replica = each.second;
-    if (replica.distrust == znodes::Distrust::none) return true;
     if (!id.is_zero() && !replica.topic_id.is_zero() && replica.topic_id != id) return false;
+    if (replica.distrust == znodes::Distrust::none) return true;
     const auto replicas = topic.partitions.find(each.first);
     return replicas == topic.partitions.end() || std::ranges::count(replicas->second, broker) == 0;
   });
@@ -370,48 +370,55 @@ void MetadataRecovery::add_conflict(const Replacement& candidate) {
     conflicts_.insert(candidate.topic.name + " (" + candidate.earlier.id.str() + " in ZooKeeper)");
 }
 
+// Another broker may replace the topic meanwhile. The new znodes can have the same versions as the
+// old ones, but the config's version rises. So the config is read first, and guards the removal.
 void MetadataRecovery::replace_topic(const Replacement& replacement) {
-  std::vector paths{znodes::topic_path(replacement.topic.name)};
+  const std::string& name = replacement.topic.name;
+  std::vector paths{znodes::config_path(znodes::ConfigType::topics, name)};
   for (const auto& [index, replicas] : replacement.earlier.partitions)
-    paths.push_back(znodes::partition_state_path(replacement.topic.name, index));
+    paths.push_back(znodes::partition_state_path(name, index));
+  for (const auto& [index, replicas] : replacement.earlier.partitions)
+    paths.push_back(znodes::partition_path(name, index));
+  paths.push_back(znodes::topic_partitions_path(name));
+  paths.push_back(znodes::topic_path(name));
   edit(std::move(paths),
        std::bind_front(&MetadataRecovery::remove_earlier_topic, this, replacement),
        then(&MetadataRecovery::recover_next_topic));
 }
 
-// `now` has the topic's znode, followed by the states of its partitions.
 MetadataRecovery::Ops MetadataRecovery::remove_earlier_topic(const Replacement& replacement,
                                                              const StoredZnodes& now) {
-  const std::string& name = replacement.topic.name;
-  if (!now[0].exists || now[0].stat.czxid != replacement.earlier_created) {
+  const StoredZnode &config = now.front(), &topic = now.back();
+  const auto children_first = std::span(now).subspan(1);
+  std::vector<ZkOp> ops;
+  if (!topic.exists || topic.stat.czxid != replacement.earlier_created) {
     LocalLogs::Logs& left = logs_.topics.emplace(replacement.topic, replacement.logs).first->second;
     left.partitions.insert(replacement.logs.partitions.begin(), replacement.logs.partitions.end());
-    return std::vector<ZkOp>();
+    return ops;
   }
-  if (may_have_had_leader(replacement, now)) {
+  if (may_have_had_leader(replacement,
+                          children_first.first(replacement.earlier.partitions.size()))) {
     add_conflict(replacement);
-    return std::vector<ZkOp>();
+    return ops;
   }
-  settings_.report("Remove the topic " + name + " of the backup, which a newer one has replaced.");
-  const auto remove = [this](const std::string& path) {
-    session_.remove(path, kAnyVersion, [](ZkOutcome) {});
-  };
-  for (const auto& [index, replicas] : replacement.earlier.partitions) {
-    remove(znodes::partition_state_path(name, index));
-    remove(znodes::partition_path(name, index));
-  }
-  remove(znodes::topic_partitions_path(name));
-  return std::vector{now[0].remove()};
+  settings_.report("Remove the topic " + replacement.topic.name +
+                   " of the backup, which a newer one has replaced.");
+  ops.push_back(config.exists ? config.check() : config.put(znodes::encode_config({})));
+  for (const StoredZnode& znode : children_first)
+    if (znode.exists && ops.size() < kRecoveryOpsMax) ops.push_back(znode.remove());
+  return ops;
 }
 
 // If the cluster has gone on without this broker, clients may have written to the topic of the
 // backup for any length of time. Only an operator can then choose between the two topics.
 bool MetadataRecovery::may_have_had_leader(const Replacement& replacement,
-                                           const StoredZnodes& now) const {
+                                           std::span<const StoredZnode> states) const {
   // A later generation marks all states again, and so hides the elections of the missed one.
   if (generation_.number - 1 > settings_.stamp.value_or(MetadataStamp()).generation) return true;
   if (!generation_.is_applied) return false;
-  auto read = now.begin() + 1;
+  // A state is also marked again after an election by Kafka.
+  if (generation_.is_mixed) return true;
+  auto read = states.begin();
   for (const auto& [index, replicas] : replacement.earlier.partitions) {
     const StoredZnode& znode = *read++;
     const auto state =
@@ -450,7 +457,7 @@ void MetadataRecovery::finish() {
                   "that you need. "
                   "To keep the topic of these logs, run `deleteall /brokers/topics/TOPIC` in "
                   "zookeeper-shell.sh. Otherwise move these logs out of the log directories. "
-                  "Then try again."});
+                  "Then try again. Other partitions may wait for this broker meanwhile."});
   // Only a member counts, in case ZooKeeper was restored once more meanwhile.
   edit_generation(
       [this](znodes::Generation& generation) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 
 #include "coord/recovery/znode_transaction.h"
 #include "coord/remote/documents.h"
@@ -100,7 +101,8 @@ class MetadataRecovery {
   void add_conflict(const Replacement& candidate);
   void replace_topic(const Replacement& replacement);
   Ops remove_earlier_topic(const Replacement& replacement, const StoredZnodes& now);
-  bool may_have_had_leader(const Replacement& replacement, const StoredZnodes& now) const;
+  bool may_have_had_leader(const Replacement& replacement,
+                           std::span<const StoredZnode> states) const;
   Ops recover_configs(const LocalLogs::Topic& topic, bool is_tiered, const StoredZnode& znode);
 
   ZookeeperSession& session_;

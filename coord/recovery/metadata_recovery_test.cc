@@ -213,12 +213,40 @@ TEST_F(MetadataRecoveryTest, ATopicReplacesThatOfTheBackupOnlyIfItIsKnownToBeNew
   EXPECT_EQ(topic().partitions.at(kFirst), std::vector{BrokerId(2)});
 }
 
+TEST_F(MetadataRecoveryTest, TheSlowerOfTwoBrokersDoesNotRemoveTheNewTopic) {
+  restore_backup();
+  LocalLogs::Logs many;
+  for (int32_t index = 0; index < 600; ++index) many.partitions.emplace(index);
+  for (const LocalLogs::Logs& earlier : {LocalLogs::Logs{{kFirst}}, many}) {
+    ASSERT_TRUE(start(1, kOrdersId, earlier));
+    const int64_t created = zookeeper_.stat(znodes::topic_path("orders")).czxid;
+    const LocalLogs::Topic newer{"orders", TopicId{8, 8}};
+    MetadataRecovery::Settings settings{.stamp = stamp_, .common_zxid = created + 1};
+    FakeSession other(zookeeper_, loop_);
+    MetadataRecovery quick(other, {"c1", BrokerId(1), {{newer, {{kFirst}, created + 9}}}},
+                           settings);
+    bool has_run = false;
+    settings.report = [&](const std::string& change) {
+      if (!change.starts_with("Remove") || std::exchange(has_run, true)) return;
+      ASSERT_TRUE(await([&](auto done) { quick.run(done); }));
+    };
+    ASSERT_TRUE(run({"c1", BrokerId(2), {{newer, {{PartitionIndex(1)}, created + 9}}}}, settings));
+    EXPECT_TRUE(has_run);
+    EXPECT_EQ(topic().id, newer.id);
+    EXPECT_EQ(topic().partitions.size(), 2u);
+    zookeeper_.erase(znodes::topic_path("orders"));
+  }
+}
+
 // The backup has a topic that was replaced by one whose only log is on broker 2.
 class LateNewerTopicTest : public MetadataRecoveryTest {
  protected:
   void SetUp() override {
     restore_backup();
+    zookeeper_.put(std::string(znodes::kControllerRun),
+                   znodes::encode(znodes::ControllerRun{ControllerEpoch(1), ControllerEpoch(3)}));
     ASSERT_TRUE(start(1, kOrdersId, {{kFirst, kSecond}}));
+    ASSERT_FALSE(generation().is_mixed);
     created_ = zookeeper_.stat(znodes::topic_path("orders")).czxid;
     common_zxid_ = created_ + 1;
     mark_generation_applied(session_, 1);
@@ -245,7 +273,8 @@ TEST_F(LateNewerTopicTest, OnlyTheOperatorRemovesATopicThatHasHadALeader) {
   elect_second_partition();
   zookeeper_.put(znodes::removal_record_path(BrokerId(2), "orders"),
                  znodes::encode_removal_record(
-                     {{kFirst, {kOrdersId, LeaderEpoch(5), znodes::Distrust::if_mixed}}}));
+                     {{kFirst, {kOrdersId, LeaderEpoch(5), znodes::Distrust::if_mixed}},
+                      {kSecond, {kOrdersId, LeaderEpoch(5), znodes::Distrust::none}}}));
   EXPECT_EQ(start_late(2).code(), ErrorCode::INCONSISTENT_TOPIC_ID);
   EXPECT_EQ(topic().id, kOrdersId);
 
@@ -253,6 +282,11 @@ TEST_F(LateNewerTopicTest, OnlyTheOperatorRemovesATopicThatHasHadALeader) {
   ASSERT_TRUE(start_late(2));
   ASSERT_TRUE(zookeeper_.has(znodes::topic_path("orders")));
   EXPECT_EQ(topic().id, kNewerId);
+}
+
+TEST_F(LateNewerTopicTest, AMarkProvesNothingInAMixedCluster) {
+  ASSERT_TRUE(await([&](auto done) { mark_generation_mixed(session_, 1, done); }));
+  EXPECT_EQ(start_late(2).code(), ErrorCode::INCONSISTENT_TOPIC_ID);
 }
 
 TEST_F(LateNewerTopicTest, ABrokerThatWasNotAwaitedRemovesNoTopic) {
