@@ -68,7 +68,8 @@ Offset end_of_unrecorded_purges(LogDirectory& directory, const TopicPartition& p
 }
 
 // Recovery keeps a gap below these two checkpoints, so they must not stay too high while records
-// are appended. It also needs a recovery point to recognize the index of a clean shutdown.
+// are appended. The recovery point must not be too low or missing either, because recovery needs
+// it to recognize the index of a clean shutdown.
 void correct_checkpoints(LogDirectory& directory, LogTable& logs) {
   for (const Checkpoint which : {Checkpoint::recovery_point, Checkpoint::first_dirty}) {
     std::vector<PartitionLogPtr> wrong = logs.all_in(directory);

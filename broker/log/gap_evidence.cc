@@ -9,6 +9,16 @@
 
 namespace quokka {
 
+Status begin_reindexing(Disk& disk, const std::string& directory) {
+  const auto file = disk.open(directory + "/" + std::string(kReindexingFile), Disk::Open::create);
+  return file ? disk.sync_directory(directory) : file.error();
+}
+
+Status end_reindexing(Disk& disk, const std::string& directory) {
+  const Status removed = disk.remove(directory + "/" + std::string(kReindexingFile));
+  return removed ? disk.sync_directory(directory) : removed;
+}
+
 const DirectoryEntry* find_entry(const std::vector<DirectoryEntry>& files, std::string_view name) {
   const auto is_before = [](const DirectoryEntry& file, std::string_view wanted) {
     return file.name < wanted;

@@ -12,6 +12,13 @@
 
 namespace quokka {
 
+// This empty file exists while the indexes and snapshots around a kept gap are written. The log
+// takes no appends meanwhile, so a missing or incomplete file says nothing about a lost tail.
+inline constexpr std::string_view kReindexingFile = "quokka-reindexing";
+// These two durably create and remove that file in the directory of a log. It may exist or not.
+Status begin_reindexing(Disk& disk, const std::string& directory);
+Status end_reindexing(Disk& disk, const std::string& directory);
+
 // Returns nullptr if there is no such file.
 const DirectoryEntry* find_entry(const std::vector<DirectoryEntry>& files, std::string_view name);
 

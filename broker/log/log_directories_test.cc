@@ -1108,6 +1108,34 @@ TEST(LogDirectories, H71ALogRejectsAppendsUntilItsCheckpointIsLowered) {
   EXPECT_TRUE(life.append(log).ok());
 }
 
+TEST(LogDirectories, ALogWithAGapAndWithoutIndexesIsReadableOnAFullDisk) {
+  MemoryDisk disk;
+  ASSERT_TRUE(disk.make_directories("/a/t-0").ok());
+  for (const int64_t base : {0, 8})
+    ASSERT_TRUE(disk.replace_file("/a/t-0/" + segment_file_name(Offset(base), ".log"), batch_of({.leader_epoch = LeaderEpoch(0), .base_offset = Offset(base)})).ok());
+  LogConfig compacted;
+  compacted.cleanup_compact = true;
+  Life life(disk, {"/a"}, compacted);
+  ASSERT_TRUE(life.open().ok());
+  ASSERT_TRUE(life.directories.bind_identity(kCluster, BrokerId(1)).ok());
+  disk.set_room("/a", 0);
+  life.begin_load();
+  life.run();
+  life.directories.start([](const LogDirectories::Failed&) {});
+  const auto log = life.directories.logs().find(kT0);
+  ASSERT_TRUE(log);
+  life.advance(Duration::seconds(5));
+  EXPECT_EQ(life.file("/a/t-0/quokka-reindexing"), "");
+
+  disk.set_room("/a", int64_t{1} << 40);
+  EXPECT_FALSE(life.append(log).ok());
+  life.advance(Duration::seconds(5));
+  EXPECT_EQ(life.file("/a/t-0/quokka-reindexing"), "(none)");
+  const auto appended = life.append(log);
+  ASSERT_TRUE(appended.ok()) << appended.error().message;
+  EXPECT_EQ(appended->base_offset, Offset(9));
+}
+
 TEST(LogDirectories, F30DamagedCheckpointsAreNotedAndDoNotHarm) {
   MemoryDisk disk;
   {

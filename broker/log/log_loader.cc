@@ -744,25 +744,29 @@ Status LogLoader::finish() {
   return {};
 }
 
-// A gap may have been kept only because the log has no indexes at all, or because of a cleaner offset that was just lowered. That ends with the
-// next flush or checkpoint, so the indexes and the snapshot around such a gap must be durable first.
+// The next checkpoint or an interrupted flush can remove the reason for which a gap was kept: the log had no indexes at all, its cleaner offset
+// was higher, or an index was finished. The files around such a gap must therefore be durable first.
 Status LogLoader::reindex_around_gaps() {
   const auto would_be_truncated = [this](Evidence gap) {
     gap.log.has_derived_files = true;
     gap.log.recovery_point = log_->local().recovery_point();
     gap.log.first_dirty = log_->compaction().first_dirty();
+    gap.segment.index = SegmentEvidence::Index::unfinished;
     return cause_of_gap(gap.log, gap.segment) == GapCause::lost_tail;
   };
   if (!is_being_reindexed_ && std::ranges::none_of(kept_gaps_, would_be_truncated)) return {};
-  if (const auto marker = disk_.open(path(kReindexingFile), Disk::Open::create); !marker) return marker.error();
-  if (auto status = disk_.sync_directory(opening_.directory); !status) return status;
+  if (auto status = begin_reindexing(disk_, opening_.directory); !status) return status;
+  Status flushed;
   if (auto flush = log_->flusher().begin_flush()) {
-    const Status status = flush->run();
-    log_->flusher().end_flush(*std::move(flush), status);
-    if (!status) return status;
+    flushed = flush->run();
+    log_->flusher().end_flush(*std::move(flush), flushed);
   }
-  if (auto status = disk_.remove(path(kReindexingFile)); !status) return status;
-  return disk_.sync_directory(opening_.directory);
+  if (flushed) return end_reindexing(disk_, opening_.directory);
+  if (flushed.code() != kOutOfSpace || is_future()) return flushed;
+  // The log can be read on a full disk. It rejects appends until LogUpkeep::finish_truncation has completed the flush.
+  log_->truncation().on_sync_failed();
+  opening_.health->want_truncations_synced();
+  return {};
 }
 
 }  // namespace quokka

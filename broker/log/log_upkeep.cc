@@ -3,9 +3,25 @@
 #include <algorithm>
 
 #include "broker/log/directory_upkeep.h"
+#include "broker/log/gap_evidence.h"
 #include "protocol/base/guard.h"
 
 namespace quokka {
+namespace {
+
+// The loader leaves kReindexingFile if the disk is full. Call it when the log is fully flushed.
+Status finish_reindexing(const PartitionLogPtr& log, LogDirectory& directory) {
+  MutexLock lock(*log->mutex);
+  if (!log->log->truncation().awaits_sync() || log->log->files().fenced()) return {};
+  const LogFiles& files = log->log->files();
+  const Status status =
+      log->mutex->while_blocking([&] { return end_reindexing(files.disk(), files.directory()); });
+  if (status) return {};
+  directory.on_error(status.error());
+  return Error{ErrorCode::KAFKA_STORAGE_ERROR, status.error().message};
+}
+
+}  // namespace
 
 LogUpkeep::LogUpkeep(Disk& disk, LogScheduler& scheduler, LogTable& logs,
                      RecoveryPoints recovery_points)
@@ -94,6 +110,8 @@ Status LogUpkeep::sync_truncation(const PartitionLogPtr& log) {
     // Another thread is flushing the log, or is moving it to another log directory.
     if (log->log->flusher().flushing() || log->flushes_held) log->await_flush_event();
   }
+  if (auto status = finish_reindexing(log, logs_.directory_of(log->health())); !status)
+    return status;
   // A truncation can lower the log start offset, and a stale one would hide records after a crash.
   // The records that will be appended at the truncated offsets must count as dirty.
   for (const Checkpoint which :

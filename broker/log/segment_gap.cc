@@ -62,7 +62,8 @@ GapCause cause_of_gap(const LogEvidence& log, const SegmentEvidence& segment) {
   if (shows_compaction(log))
     return segment.index == Index::finished ? GapCause::compaction : GapCause::unknown;
   // Kafka writes the snapshot before it syncs the segment, but the index may be lost as well.
-  if (segment.index == Index::unfinished && log.recovery_point && !segment.is_old)
+  if (segment.index == Index::unfinished && log.recovery_point && !segment.is_old &&
+      !log.is_being_reindexed)
     return GapCause::lost_tail;
   return GapCause::unknown;
 }

@@ -12,15 +12,10 @@
 #pragma once
 
 #include <optional>
-#include <string_view>
 
 #include "protocol/base/ids.h"
 
 namespace quokka {
-
-// This empty file exists while recovery writes indexes and snapshots that somebody has deleted. If
-// that is interrupted, the ones that are still missing say nothing about a lost tail.
-inline constexpr std::string_view kReindexingFile = "quokka-reindexing";
 
 // What recovery knows about a log as a whole.
 struct LogEvidence {
@@ -34,7 +29,7 @@ struct LogEvidence {
   bool has_derived_files = false;     // Some segment has an index or a producer snapshot.
   // The recovery point lies in the first segment, so no roll needs to have left such files yet.
   bool is_checkpointed_in_first_segment = false;
-  bool is_being_reindexed = false;  // The log has kReindexingFile.
+  bool is_being_reindexed = false;  // The log has kReindexingFile (gap_evidence.h).
 };
 
 // What recovery knows about a segment that is not the last one.

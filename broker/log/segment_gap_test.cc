@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "broker/log/gap_evidence.h"
 #include "broker/log/log_names.h"
-#include "broker/log/segment_gap.h"
 #include "broker/log/testing/test_log.h"
 
 namespace quokka::segment_gap_test {
@@ -218,28 +218,30 @@ TEST(SegmentGap, NothingIsDeletedIfSomebodyHasRemovedTheEvidence) {
   EXPECT_NE(on.recovery.notes[0].find("keeping a gap"), std::string::npos);
 }
 
-TEST(SegmentGap, AGapSurvivesACrashWhileDeletedIndexesAreWrittenAgain) {
-  bool has_crashed = true;
-  for (int crash_at = 0; has_crashed; ++crash_at) {
-    GapLog on(/*compacted=*/true);
-    on.fill_to(10);
-    ASSERT_TRUE(on.flush().ok());
-    on.clean_tail();
-    on.remove_all("index");
-    on.remove_all(".snapshot");
-    on.has_checkpoint = false;
-    on.log.reset();
+// Returns false if the start and its first flush take no more than `crash_at` operations.
+bool crash_while_reindexing(const std::vector<std::string_view>& deleted, int crash_at) {
+  GapLog on(/*compacted=*/true);
+  on.fill_to(10);
+  EXPECT_TRUE(on.flush().ok());
+  on.clean_tail();
+  for (const std::string_view suffix : deleted) on.remove_all(suffix);
+  on.has_checkpoint = false;
+  on.log.reset();
 
-    int operations = 0;
-    on.disk.set_fault([&](const MemoryDisk::Operation&) { return operations++ >= crash_at; });
-    if (const auto log = on.try_open(false, Offset(0)))
-      if (auto flush = (*log)->flusher().begin_flush()) (void)flush->run();
-    has_crashed = operations > crash_at;
-    on.disk.set_fault(nullptr);
+  int operations = 0;
+  on.disk.set_fault([&](const MemoryDisk::Operation&) { return operations++ >= crash_at; });
+  if (const auto log = on.try_open(false, Offset(0)))
+    if (auto flush = (*log)->flusher().begin_flush()) (void)flush->run();
+  on.disk.set_fault(nullptr);
 
-    ASSERT_EQ(on.end_after_crash(0), 10) << "crash at operation " << crash_at;
-    EXPECT_EQ(on.file(std::string(kReindexingFile)), "(none)");
-  }
+  EXPECT_EQ(on.end_after_crash(0), 10) << "crash at operation " << crash_at;
+  EXPECT_EQ(on.file(std::string(kReindexingFile)), "(none)");
+  return operations > crash_at;
+}
+
+TEST(SegmentGap, AGapSurvivesACrashWhileDeletedFilesAreWrittenAgain) {
+  for (int at = 0; crash_while_reindexing({"index", ".snapshot"}, at);) ++at;
+  for (int at = 0; crash_while_reindexing({".snapshot"}, at);) ++at;
 }
 
 TEST(SegmentGap, AGapWithoutIndexesSurvivesTheCorrectionOfItsCleanerOffset) {
