@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/link/broker_orders.h"
 #include "broker/log/log_directories.h"
 #include "coord/link/link_edits.h"
 #include "coord/link/link_json.h"
