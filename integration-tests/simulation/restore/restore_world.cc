@@ -391,7 +391,9 @@ void RestoreWorld::go_on_without_one_broker() {
   lost.kill();
   kept_down_ = &lost;
   bring_back(cluster_.brokers.size());
-  cluster_.run_for(Duration::seconds(6));
+  cluster_.run_for(Duration::seconds(3));
+  for (const auto& each : cluster_.brokers) start(*each);  // A conflict may have stopped it.
+  cluster_.run_for(Duration::seconds(3));
   for (const TopicPartition& tp : cluster_.partitions()) {
     if (cluster_.state(tp).leader.value >= 0) continue;
     checker_.on_unclean_election(tp);
