@@ -12,8 +12,8 @@
 
 namespace quokka {
 
-// This empty file exists while the indexes and snapshots around a kept gap are written. The log
-// takes no appends meanwhile, so a missing or incomplete file says nothing about a lost tail.
+// This empty file exists while the indexes and snapshots around a kept gap are written. All rolled
+// segments are durable meanwhile, so a missing or incomplete file says nothing about a lost tail.
 inline constexpr std::string_view kReindexingFile = "quokka-reindexing";
 // These two durably create and remove that file in the directory of a log. It may exist or not.
 Status begin_reindexing(Disk& disk, const std::string& directory);

@@ -39,7 +39,7 @@ void Log::set_config(LogConfigPtr config) {
 Status Log::refuse_append() const {
   if (has_ended_appends_) return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the log of " + files_.partition().str() + " is closed, because the broker stops"};
   if (truncation_.awaits_sync() && !files_.fenced())
-    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the truncation of " + files_.partition().str() + " is not durable yet"};
+    return Error{ErrorCode::KAFKA_STORAGE_ERROR, "the truncation or recovery of " + files_.partition().str() + " is not durable yet"};
   return files_.refuse_if_fenced();
 }
 

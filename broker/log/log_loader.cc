@@ -755,6 +755,13 @@ Status LogLoader::reindex_around_gaps() {
     return cause_of_gap(gap.log, gap.segment) == GapCause::lost_tail;
   };
   if (!is_being_reindexed_ && std::ranges::none_of(kept_gaps_, would_be_truncated)) return {};
+  // The marker would hide a tail that is still in the page cache, if a power failure took it.
+  for (const SegmentPtr& segment : log_->local_.list()) {
+    if (!segment->sealed() || segment->seal()->next_offset <= log_->local().recovery_point()) continue;
+    const auto file = segment->file();
+    if (auto status = file ? (*file)->sync() : file.error(); !status) return status;
+  }
+  if (auto status = disk_.sync_directory(opening_.directory); !status) return status;
   if (auto status = begin_reindexing(disk_, opening_.directory); !status) return status;
   Status flushed;
   if (auto flush = log_->flusher().begin_flush()) {
@@ -763,7 +770,8 @@ Status LogLoader::reindex_around_gaps() {
   }
   if (flushed) return end_reindexing(disk_, opening_.directory);
   if (flushed.code() != kOutOfSpace || is_future()) return flushed;
-  // The log can be read on a full disk. It rejects appends until LogUpkeep::finish_truncation has completed the flush.
+  // LogUpkeep::finish_truncation completes the flush.
+  note("rejecting appends until the disk has space for the log's indexes: " + flushed.error().message);
   log_->truncation().on_sync_failed();
   opening_.health->want_truncations_synced();
   return {};

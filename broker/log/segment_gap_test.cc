@@ -244,6 +244,33 @@ TEST(SegmentGap, AGapSurvivesACrashWhileDeletedFilesAreWrittenAgain) {
   for (int at = 0; crash_while_reindexing({".snapshot"}, at);) ++at;
 }
 
+TEST(SegmentGap, H71APowerFailureWhileDeletedFilesAreWrittenAgainLeavesNoHole) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    GapLog on(/*compacted=*/true);
+    on.fill_to(10);
+    ASSERT_TRUE(on.flush().ok());
+    on.clean_tail();
+    ASSERT_TRUE(on.disk
+                    .replace_file(on.directory + "/" + GapLog::name(4, ".log"),
+                                  bytes_of(on.file(GapLog::name(4, ".log"))))
+                    .ok());
+    on.fill_to(18);
+    on.remove_all("index");
+    on.remove_all(".snapshot");
+    on.has_checkpoint = false;
+    on.log.reset();
+    on.disk.set_fault([](const MemoryDisk::Operation& operation) {
+      return operation.name == "open" && operation.path.ends_with(".index");
+    });
+    ASSERT_FALSE(on.try_open(false, Offset(0)).ok());
+    on.disk.set_fault(nullptr);
+    SeededRandom random(seed);
+    on.disk.lose_power_at_random(random);
+    const int64_t end = on.end_after_crash(0);
+    EXPECT_EQ(std::ssize(on.all()), end - 2) << "seed " << seed;
+  }
+}
+
 TEST(SegmentGap, AGapWithoutIndexesSurvivesTheCorrectionOfItsCleanerOffset) {
   GapLog on(/*compacted=*/true);
   on.fill_to(10);
