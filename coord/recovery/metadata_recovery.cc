@@ -119,6 +119,19 @@ bool add_restore_mark(const TopicPartition& tp, const znodes::Topic& topic,
   return true;
 }
 
+std::string advice_for_conflicts(const std::set<std::string>& topics) {
+  return "These topics were deleted and created again, so ZooKeeper and the logs of this broker "
+         "have different topic ids: " +
+         joined(topics, ", ") +
+         ". Both may have records that you need. To keep the topic in ZooKeeper, rename the "
+         "directories TOPIC-N of these logs to TOPIC-N." +
+         std::string(32, '0') +
+         "-stray, from which `quokka stray` can copy the records. To keep the topic of these logs "
+         "instead, run `deleteall /brokers/topics/TOPIC` in zookeeper-shell.sh. Clients then lose "
+         "access to the records of the topic in ZooKeeper, so copy those first. Try again "
+         "afterwards. Other partitions may wait for this broker meanwhile.";
+}
+
 }  // namespace
 
 void skip_lost_producer_ids(ZookeeperSession& session, int64_t used_max, uint64_t random,
@@ -366,8 +379,12 @@ void MetadataRecovery::resolve_other_id(const Replacement& candidate) {
 }
 
 void MetadataRecovery::add_conflict(const Replacement& candidate) {
+  const std::string topic = candidate.topic.name + " (" + candidate.earlier.id.str() +
+                            " in ZooKeeper, " + candidate.topic.id.str() + " in the logs)";
   if (candidate.logs.may_have_records)
-    conflicts_.insert(candidate.topic.name + " (" + candidate.earlier.id.str() + " in ZooKeeper)");
+    conflicts_.insert(topic);
+  else
+    settings_.report("Skip the empty logs of topic " + topic + ".");
 }
 
 // Another broker may replace the topic meanwhile. The new znodes can have the same versions as the
@@ -448,16 +465,7 @@ MetadataRecovery::Ops MetadataRecovery::recover_configs(const LocalLogs::Topic& 
 void MetadataRecovery::finish() {
   Function<void(Status)> done = scope_.bind(std::move(done_));
   if (!conflicts_.empty())
-    return done(
-        Error{ErrorCode::INCONSISTENT_TOPIC_ID,
-              "These topics were deleted and created again, so ZooKeeper and the logs of this "
-              "broker have different topic ids: " +
-                  joined(conflicts_, ", ") +
-                  ". The id of a log is in its partition.metadata. Both topics may have records "
-                  "that you need. "
-                  "To keep the topic of these logs, run `deleteall /brokers/topics/TOPIC` in "
-                  "zookeeper-shell.sh. Otherwise move these logs out of the log directories. "
-                  "Then try again. Other partitions may wait for this broker meanwhile."});
+    return done(Error{ErrorCode::INCONSISTENT_TOPIC_ID, advice_for_conflicts(conflicts_)});
   // Only a member counts, in case ZooKeeper was restored once more meanwhile.
   edit_generation(
       [this](znodes::Generation& generation) {
