@@ -14,12 +14,12 @@ std::shared_ptr<ClientAccounts::Account> ClientAccounts::of(ClientName client) {
   return account;
 }
 
-std::optional<std::vector<ClientLoad>> ClientAccounts::measure(MonoTime now) {
+std::optional<std::vector<ClientLoad>> ClientAccounts::measure(MonoTime now, Duration waited) {
   const Duration interval = now - std::exchange(measured_at_, now).value_or(now);
   const auto share_of = [&](Duration used) {
     return interval.us > 0 ? static_cast<double>(used.us) / static_cast<double>(interval.us) : 0;
   };
-  Duration total;
+  Duration total = waited;
   for (const auto& [client, account] : accounts_)
     for (const Duration used : account->used) total = total + used;
   saturated_for_ = share_of(total) >= kSaturatedShare ? saturated_for_ + interval : Duration();

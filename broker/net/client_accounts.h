@@ -30,8 +30,9 @@ class ClientAccounts {
   };
 
   std::shared_ptr<Account> of(ClientName client);
-  // Ends an interval of about a second. Returns its loads if the loop is saturated.
-  std::optional<std::vector<ClientLoad>> measure(MonoTime now);
+  // Ends an interval of about a second. Returns its loads if the loop is saturated. `waited` is
+  // time in which its work has waited for a busy pool. It counts as saturation, but for no client.
+  std::optional<std::vector<ClientLoad>> measure(MonoTime now, Duration waited = {});
 
  private:
   std::map<ClientName, std::shared_ptr<Account>> accounts_;

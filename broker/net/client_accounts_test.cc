@@ -12,11 +12,12 @@ class ClientAccountsTest : public ::testing::Test {
         Duration::millis(ms);
   }
   template <class Work>
-  std::vector<ClientLoad> heaviest_after(int seconds, Work work) {
+  std::vector<ClientLoad> heaviest_after(int seconds, Work work, Duration waited = {}) {
     for (int i = 0; i < seconds; ++i) {
       work();
       now_ = now_ + Duration::seconds(1);
-      if (auto loads = accounts_.measure(now_)) loads_.report(this, *std::move(loads), now_);
+      if (auto loads = accounts_.measure(now_, waited))
+        loads_.report(this, *std::move(loads), now_);
     }
     return loads_.heaviest(now_);
   }
@@ -41,6 +42,14 @@ TEST_F(ClientAccountsTest, AClientIsNamedWhileAndShortlyAfterItSaturatesTheLoop)
   EXPECT_DOUBLE_EQ(named[0].total(), 0.7);
   EXPECT_EQ(heaviest_after(30, [] {}).size(), 1U);
   EXPECT_TRUE(heaviest_after(1, [] {}).empty());
+}
+
+TEST_F(ClientAccountsTest, HandshakesThatWaitForASharedThreadSaturateTheLoop) {
+  const auto storm = [&] { use("", WorkClass::handshake, 450); };
+  EXPECT_TRUE(heaviest_after(5, storm).empty());
+  const std::vector<ClientLoad> named = heaviest_after(5, storm, Duration::millis(450));
+  ASSERT_EQ(named.size(), 1U);
+  EXPECT_DOUBLE_EQ(named[0].total(), 0.45);
 }
 
 TEST_F(ClientAccountsTest, ManySmallClientsAreNamedByTheirAddress) {

@@ -15,13 +15,16 @@ void HandshakeQueue::begin_next() {
 
 void HandshakeQueue::run(Task step, Function<void(Duration)> done) {
   is_running_ = true;
-  pool_.run([this, &loop = loop_, step = std::move(step), done = std::move(done)]() mutable {
+  pool_.run([this, &loop = loop_, queued = loop_.now(), step = std::move(step),
+             done = std::move(done)]() mutable {
     const MonoTime began = loop.now();
     step();
     const Duration took = loop.now() - began;
-    loop.post([this, took, step = std::move(step), done = std::move(done)]() mutable {
+    loop.post([this, took, waited = began - queued, step = std::move(step),
+               done = std::move(done)]() mutable {
       step = Task();
       waiting_.on_ended(took);
+      pool_wait_ = pool_wait_ + waited;
       is_running_ = false;
       done(took);
       begin_next();

@@ -1,6 +1,8 @@
 // Moves the TLS handshakes of an event loop's connections to a pool.
 #pragma once
 
+#include <utility>
+
 #include "broker/net/turn_queue.h"
 #include "protocol/base/function.h"
 #include "protocol/base/loop.h"
@@ -24,6 +26,9 @@ class HandshakeQueue {
   // Runs `step` on the pool. Then it destroys `step` and calls `done` with its duration, both on
   // the loop.
   void run(Task step, Function<void(Duration)> done);
+  // Returns how long steps have waited for a thread of the pool since the last call. Several loops
+  // share each thread, so a storm can keep all threads busy with little time for each loop.
+  Duration take_pool_wait() { return std::exchange(pool_wait_, {}); }
 
  private:
   void begin_next();
@@ -32,6 +37,7 @@ class HandshakeQueue {
   Pool& pool_;
   TurnQueue waiting_;
   bool is_running_ = false;
+  Duration pool_wait_;
 };
 
 }  // namespace quokka

@@ -4,7 +4,9 @@
 
 #include <deque>
 
+#include "broker/net/handshake_queue.h"
 #include "broker/net/testing/test_peer.h"
+#include "protocol/base/testing/manual_loop.h"
 #include "protocol/security/current_tls.h"
 #include "protocol/security/tls_socket.h"
 
@@ -53,6 +55,20 @@ struct TlsClient {
   RawClient raw;
   TlsSocket tls;
 };
+
+TEST(HandshakeQueue, TheWaitForThePoolIsCountedApartFromTheStep) {
+  ManualLoop loop;
+  HeldPool pool;
+  HandshakeQueue queue(loop, pool);
+  Duration took;
+  queue.run([&] { loop.advance(Duration::millis(2)); }, [&](Duration step) { took = step; });
+  loop.advance(Duration::millis(5));
+  pool.run_all();
+  loop.run_ready();
+  EXPECT_EQ(took, Duration::millis(2));
+  EXPECT_EQ(queue.take_pool_wait(), Duration::millis(5));
+  EXPECT_EQ(queue.take_pool_wait(), Duration());
+}
 
 class HandshakeQueueTest : public ::testing::Test {
  protected:

@@ -63,9 +63,11 @@ void Lane::sweep() {
   MonoTime now = loop.now();
   ThreadTimes times = thread_times();
   times.running = times.running + offloaded;
+  const Duration waited = handshakes.take_pool_wait();
+  const double waited_share = static_cast<double>(waited.us) / static_cast<double>(sweep_interval_.us);
   // Accounts have wall time, and a loop that waits for a slow disk is not the fault of a client.
-  const bool needs_cpu = idle_share_.measure(now, times) >= ClientAccounts::kSaturatedShare / 2;
-  if (auto loads = accounts.measure(now); loads && needs_cpu && server.loads != nullptr) server.loads->report(this, *std::move(loads), now);
+  const bool needs_cpu = idle_share_.measure(now, times) + waited_share >= ClientAccounts::kSaturatedShare / 2;
+  if (auto loads = accounts.measure(now, waited); loads && needs_cpu && server.loads != nullptr) server.loads->report(this, *std::move(loads), now);
   size_t requests = 0, responses = 0;
   for_each([&](Connection& connection) {
     connection.check_deadlines(now);
