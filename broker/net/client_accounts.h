@@ -31,7 +31,8 @@ class ClientAccounts {
 
   std::shared_ptr<Account> of(ClientName client);
   // Ends an interval of about a second. Returns its loads if the loop is saturated. `waited` is
-  // time in which its work has waited for a busy pool. It counts as saturation, but for no client.
+  // time in which its handshakes have waited for a thread. It counts as saturation, but for no
+  // client.
   std::optional<std::vector<ClientLoad>> measure(MonoTime now, Duration waited = {});
 
  private:

@@ -45,11 +45,14 @@ TEST_F(ClientAccountsTest, AClientIsNamedWhileAndShortlyAfterItSaturatesTheLoop)
 }
 
 TEST_F(ClientAccountsTest, HandshakesThatWaitForASharedThreadSaturateTheLoop) {
-  const auto storm = [&] { use("", WorkClass::handshake, 450); };
+  const auto storm = [&] {
+    use("", WorkClass::handshake, 300);
+    use("steady", WorkClass::records, 250);
+  };
   EXPECT_TRUE(heaviest_after(5, storm).empty());
   const std::vector<ClientLoad> named = heaviest_after(5, storm, Duration::millis(450));
   ASSERT_EQ(named.size(), 1U);
-  EXPECT_DOUBLE_EQ(named[0].total(), 0.45);
+  EXPECT_DOUBLE_EQ(named[0].total(), 0.3);
 }
 
 TEST_F(ClientAccountsTest, ManySmallClientsAreNamedByTheirAddress) {
