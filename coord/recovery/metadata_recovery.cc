@@ -123,13 +123,13 @@ std::string advice_for_conflicts(const std::set<std::string>& topics) {
   return "These topics were deleted and created again, so ZooKeeper and the logs of this broker "
          "have different topic ids: " +
          joined(topics, ", ") +
-         ". Both may have records that you need. To keep the topic in ZooKeeper, rename the "
-         "directories TOPIC-N of these logs to TOPIC-N." +
+         ". Both may have records that you need. To keep the topic in ZooKeeper, rename each "
+         "directory TOPIC-N whose partition.metadata has the id of the logs to TOPIC-N." +
          std::string(32, '0') +
-         "-stray, from which `quokka stray` can copy the records. To keep the topic of these logs "
-         "instead, run `deleteall /brokers/topics/TOPIC` in zookeeper-shell.sh. Clients then lose "
-         "access to the records of the topic in ZooKeeper, so copy those first. Try again "
-         "afterwards. Other partitions may wait for this broker meanwhile.";
+         "-stray with `mv -T`. `quokka stray` can copy its records. To keep the topic of these "
+         "logs instead, stop its clients, and run `deleteall /brokers/topics/TOPIC` in "
+         "zookeeper-shell.sh. Clients then lose access to the records of the topic in ZooKeeper. "
+         "Try again afterwards. Other partitions may wait for this broker meanwhile.";
 }
 
 }  // namespace
