@@ -191,6 +191,10 @@ TEST_F(RegistrationTest, SoleReplicasAreInSyncWithoutAnotherBrokerThatRuns) {
   EXPECT_EQ(sole(), (std::vector<TopicPartition>{{"t", PartitionIndex(0)}, {"t", PartitionIndex(3)}}));
   server.put("/brokers/ids/2", znodes::encode(broker_at("h", 9093)));
   EXPECT_EQ(sole(), (std::vector<TopicPartition>{{"t", PartitionIndex(3)}}));
+  server.put("/admin/delete_topics/other", "");
+  EXPECT_EQ(sole().size(), 1U);
+  server.put("/admin/delete_topics/t", "");
+  EXPECT_TRUE(sole().empty()) << "the deletion waits for this broker";
 }
 
 class BrokerRegistrationTest : public RegistrationTest {

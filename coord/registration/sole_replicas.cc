@@ -32,6 +32,12 @@ Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader&
     const bool has_other = std::ranges::any_of(state.isr, [&](BrokerId id) { return others.contains(id); });
     if (contains(state.isr, broker) && !has_other) sole.push_back(partition);
   }
+  // The deletion of a topic takes its partitions offline, and leaves any one replica in the ISR. It may then wait for this very broker.
+  const auto is_offline = [&](const TopicPartition& partition) { return found.states.at(partition).leader.value < 0; };
+  if (std::ranges::none_of(sole, is_offline)) co_return sole;
+  const auto marked = co_await async_call<std::vector<std::string>>(loop, &ClusterReader::children, reader, std::string(znodes::kDeleteTopics));
+  const std::set<std::string> deleted(marked.begin(), marked.end());
+  std::erase_if(sole, [&](const TopicPartition& partition) { return is_offline(partition) && deleted.contains(partition.topic); });
   co_return sole;
 }
 

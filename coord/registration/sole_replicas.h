@@ -10,7 +10,8 @@
 namespace quokka {
 
 // The partitions of which the broker is an in-sync replica, and no registered broker is another one. If the broker came with an empty log, it could be elected,
-// and the other replicas would truncate theirs to that. Reads the state of every partition assigned to the broker.
+// and the other replicas would truncate theirs to that. Reads the state of every partition assigned to the broker. Partitions that are offline
+// for the deletion of their topic do not count.
 Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker);
 
 }  // namespace quokka
