@@ -19,19 +19,24 @@ std::optional<std::vector<ClientLoad>> ClientAccounts::measure(MonoTime now, Dur
   const auto share_of = [&](Duration used) {
     return interval.us > 0 ? static_cast<double>(used.us) / static_cast<double>(interval.us) : 0;
   };
-  Duration total;
-  for (const auto& [client, account] : accounts_)
+  constexpr auto kHandshake = static_cast<size_t>(WorkClass::handshake);
+  Duration total, handshakes;
+  for (const auto& [client, account] : accounts_) {
     for (const Duration used : account->used) total = total + used;
+    handshakes = handshakes + account->used[kHandshake];
+  }
+  const bool has_storm = share_of(handshakes + waited) >= kSaturatedShare;
+  const bool has_only_storm = has_storm && share_of(total) - share_of(handshakes) < kSaturatedShare;
   saturated_for_ =
-      share_of(total + waited) >= kSaturatedShare ? saturated_for_ + interval : Duration();
+      has_storm || share_of(total) >= kSaturatedShare ? saturated_for_ + interval : Duration();
   const bool is_saturated = saturated_for_ >= kSaturatedFor;
 
   std::vector<ClientLoad> loads;
   for (auto at = accounts_.begin(); at != accounts_.end();) {
     auto used = std::exchange(at->second->used, {});
     // If only the handshake threads are saturated, other requests are not the cause.
-    for (size_t kind = 0; kind < used.size() && share_of(total) < kSaturatedShare; ++kind)
-      if (kind != static_cast<size_t>(WorkClass::handshake)) used[kind] = {};
+    for (size_t kind = 0; kind < used.size() && has_only_storm; ++kind)
+      if (kind != kHandshake) used[kind] = {};
     const int64_t connections = at->second.use_count() - 1;
     if (is_saturated && used != decltype(used){}) {
       loads.push_back({at->first, {}, at->second->admin_api, connections});

@@ -46,13 +46,13 @@ TEST_F(ClientAccountsTest, AClientIsNamedWhileAndShortlyAfterItSaturatesTheLoop)
 
 TEST_F(ClientAccountsTest, HandshakesThatWaitForASharedThreadSaturateTheLoop) {
   const auto storm = [&] {
-    use("", WorkClass::handshake, 300);
+    use("", WorkClass::handshake, 450);
     use("steady", WorkClass::records, 250);
   };
-  EXPECT_TRUE(heaviest_after(5, storm).empty());
+  EXPECT_TRUE(heaviest_after(5, [&] { use("", WorkClass::handshake, 450); }).empty());
   const std::vector<ClientLoad> named = heaviest_after(5, storm, Duration::millis(450));
   ASSERT_EQ(named.size(), 1U);
-  EXPECT_DOUBLE_EQ(named[0].total(), 0.3);
+  EXPECT_DOUBLE_EQ(named[0].total(), 0.45);
 }
 
 TEST_F(ClientAccountsTest, ManySmallClientsAreNamedByTheirAddress) {
