@@ -12,7 +12,7 @@
 namespace quokka {
 namespace {
 
-Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader& reader, BrokerId broker) {
+Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader& reader, BrokerId broker, bool deletes_topics) {
   const auto live = co_await async_call<ClusterReader::Brokers>(loop, &ClusterReader::brokers, reader);
   std::set<BrokerId> others;
   for (const LiveBroker& each : live.found) others.insert(each.view.id);
@@ -34,7 +34,7 @@ Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader&
   }
   // The deletion of a topic takes its partitions offline, and leaves any one replica in the ISR. It may then wait for this very broker.
   const auto is_offline = [&](const TopicPartition& partition) { return found.states.at(partition).leader.value < 0; };
-  if (std::ranges::none_of(sole, is_offline)) co_return sole;
+  if (!deletes_topics || std::ranges::none_of(sole, is_offline)) co_return sole;
   const auto marked = co_await async_call<std::vector<std::string>>(loop, &ClusterReader::children, reader, std::string(znodes::kDeleteTopics));
   const std::set<std::string> deleted(marked.begin(), marked.end());
   std::erase_if(sole, [&](const TopicPartition& partition) { return is_offline(partition) && deleted.contains(partition.topic); });
@@ -43,13 +43,13 @@ Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader&
 
 }  // namespace
 
-Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker) {
+Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker, bool deletes_topics) {
   // A reader that has failed completes no read, so its failure has to end the search.
   Awaited<Result<std::vector<TopicPartition>>> result(zk.loop);
   const auto reader = ClusterReader::make(zk.session, [fail = result.callback()](ZkOutcome outcome, const std::string& path) {
     fail(zookeeper_error("read", path, outcome));
   });
-  spawn(result.scope(), read_sole_replicas(zk.loop, *reader, broker), result.callback());
+  spawn(result.scope(), read_sole_replicas(zk.loop, *reader, broker, deletes_topics), result.callback());
   co_return co_await result;
 }
 
