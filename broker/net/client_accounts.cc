@@ -26,7 +26,11 @@ std::optional<std::vector<ClientLoad>> ClientAccounts::measure(MonoTime now, Dur
     handshakes = handshakes + account->used[kHandshake];
   }
   const bool has_storm = share_of(handshakes + waited) >= kSaturatedShare;
-  const bool has_only_storm = has_storm && share_of(total) - share_of(handshakes) < kSaturatedShare;
+  const double requests = share_of(total) - share_of(handshakes);
+  const bool do_requests_saturate =
+      requests >= kSaturatedShare ||
+      (share_of(total) >= kSaturatedShare && requests > share_of(handshakes));
+  const bool has_only_storm = has_storm && !do_requests_saturate;
   saturated_for_ =
       has_storm || share_of(total) >= kSaturatedShare ? saturated_for_ + interval : Duration();
   const bool is_saturated = saturated_for_ >= kSaturatedFor;

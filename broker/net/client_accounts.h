@@ -30,9 +30,9 @@ class ClientAccounts {
   };
 
   std::shared_ptr<Account> of(ClientName client);
-  // Ends an interval of about a second. Returns its loads if the loop is saturated. `waited` is
-  // time in which its handshakes have waited for a thread. It counts as saturation, but for no
-  // client.
+  // Ends an interval of about a second. Returns its loads if the loop is saturated. `waited` is the
+  // time for which its TLS handshakes were queued behind those of other loops. It is added to their
+  // own time to decide whether they saturate the loop, but it is charged to no client.
   std::optional<std::vector<ClientLoad>> measure(MonoTime now, Duration waited = {});
 
  private:

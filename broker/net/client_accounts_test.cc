@@ -55,6 +55,16 @@ TEST_F(ClientAccountsTest, HandshakesThatWaitForASharedThreadSaturateTheLoop) {
   EXPECT_DOUBLE_EQ(named[0].total(), 0.45);
 }
 
+TEST_F(ClientAccountsTest, AFewWaitingHandshakesDoNotHideAHeavyClient) {
+  const auto load = [&] {
+    use("", WorkClass::handshake, 100);
+    use("heavy", WorkClass::records, 550);
+  };
+  const std::vector<ClientLoad> named = heaviest_after(5, load, Duration::millis(550));
+  ASSERT_EQ(named.size(), 1U);
+  EXPECT_EQ(named[0].client.client_id, "heavy");
+}
+
 TEST_F(ClientAccountsTest, ManySmallClientsAreNamedByTheirAddress) {
   const std::vector<ClientLoad> named = heaviest_after(5, [&] {
     for (int i = 0; i < 100; ++i) use("app-" + std::to_string(i), WorkClass::admin, 9);
