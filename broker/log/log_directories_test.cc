@@ -1090,7 +1090,7 @@ TEST(LogDirectories, H71ALogRejectsAppendsUntilItsCheckpointIsLowered) {
   }
   const std::string cleaner_offsets = "/a/cleaner-offset-checkpoint";
   ASSERT_TRUE(disk.replace_file(cleaner_offsets, bytes_of("0\n1\nt 0 900\n")).ok());
-  // The loader syncs a directory for the first time when it has loaded the logs.
+  // The first sync_directory of the load is that of the corrected checkpoint, so only that write fails.
   Life life(disk, {"/a"});
   ASSERT_TRUE(life.open().ok());
   ASSERT_TRUE(life.directories.bind_identity(kCluster, BrokerId(1)).ok());

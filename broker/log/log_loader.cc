@@ -744,8 +744,8 @@ Status LogLoader::finish() {
   return {};
 }
 
-// The next checkpoint or an interrupted flush can remove the reason for which a gap was kept: the log had no indexes at all, its cleaner offset
-// was higher, or an index was finished. The files around such a gap must therefore be durable first.
+// Recovery keeps some gaps between segments on evidence that does not last: the log had no indexes at all, its cleaner offset was higher, or an index
+// was finished. After a second crash, such a gap would look like a lost tail. This flushes the log first, which moves the recovery point beyond the gap.
 Status LogLoader::reindex_around_gaps() {
   const auto would_be_truncated = [this](Evidence gap) {
     gap.log.has_derived_files = true;
@@ -771,7 +771,7 @@ Status LogLoader::reindex_around_gaps() {
   if (flushed) return end_reindexing(disk_, opening_.directory);
   if (flushed.code() != kOutOfSpace || is_future()) return flushed;
   // LogUpkeep::finish_truncation completes the flush.
-  note("rejecting appends until the disk has space for the log's indexes: " + flushed.error().message);
+  note("rejecting appends until you free disk space for the log's indexes: " + flushed.error().message);
   log_->truncation().on_sync_failed();
   opening_.health->want_truncations_synced();
   return {};

@@ -457,5 +457,19 @@ TEST(FailedSync, H72PagesThatWereNeverWrittenDoNotPassTheRecoveryPoint) {
   EXPECT_EQ(on.all(), synced);
 }
 
+TEST(SegmentGap, AnUnfinishedIndexShowsNoLostTailWhileTheLogIsReindexed) {
+  LogEvidence log;
+  log.recovery_point = Offset(0);
+  log.has_derived_files = true;
+  SegmentEvidence segment;
+  segment.base = Offset(4);
+  segment.end = Offset(6);
+  segment.next_base = Offset(8);
+  segment.has_end_snapshot = true;
+  EXPECT_EQ(cause_of_gap(log, segment), GapCause::lost_tail);
+  log.is_being_reindexed = true;
+  EXPECT_EQ(cause_of_gap(log, segment), GapCause::unknown);
+}
+
 }  // namespace
 }  // namespace quokka::segment_gap_test

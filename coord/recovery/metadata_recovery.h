@@ -74,7 +74,8 @@ class MetadataRecovery {
 
  private:
   using Ops = Result<std::vector<ZkOp>>;
-  // ZooKeeper has an earlier topic with the name of these logs.
+  // A topic that was deleted and created again after the backup: `logs` belong to `topic`, and
+  // ZooKeeper still has the deleted one, `earlier`, under the same name.
   struct Replacement {
     LocalLogs::Topic topic;
     LocalLogs::Logs logs;
@@ -111,7 +112,8 @@ class MetadataRecovery {
   Function<void(Status)> done_;
   znodes::Generation generation_;
   ControllerEpoch ended_term_{0};
-  std::optional<Replacement> replacement_;  // It precedes the remaining topics.
+  // The topic whose earlier znodes are removed next, before the rest of logs_ is recovered.
+  std::optional<Replacement> replacement_;
   std::set<std::string> conflicts_;
   Scope scope_;
 };

@@ -147,11 +147,11 @@ Status run(const Options& options, BlockingClient& client) {
                     : "")
             << std::flush;
   const std::string caution =
-      std::string(
-          "More may be deleted than this plan shows. Fix the problems above, or add --force.") +
+      std::string("More may be deleted than this plan shows.") +
+      (options.has("force") ? "" : " Fix the problems above, or add --force.") +
       (plan->awaited.empty()
            ? ""
-           : " That gives up the unreported brokers, and works only if they are stopped. Topics "
+           : " --force gives up the unreported brokers, and works only if they are stopped. Topics "
              "and replicas that are newer than the backup then get leaders without their records.");
   if (!options.has("execute")) {
     if (is_incomplete) std::cout << caution << "\n";
