@@ -29,17 +29,28 @@ class DeletionHold {
   void pause_retention(bool is_paused) { is_retention_paused_ = is_paused; }
 
   enum class State { released, checking, unconfirmed };
-  void set(State state) { state_ = state; }
+  void set(State state) {
+    if (state == State::unconfirmed || state_ == State::unconfirmed) ++restore_mark_;
+    state_ = state;
+  }
+  // Changes with every sign of a restore, before the hold is released. If the hold is not active
+  // and the mark is still the same, it was active in between only for ordinary reconnections.
+  int64_t restore_mark() const { return restore_mark_; }
 
   // The latest metadata generation that an operator has confirmed, or 0 before the first restore.
   // Set it before releasing the hold, so that no deletion judges by the previous generation.
   int32_t confirmed_generation() const { return confirmed_; }
-  void set_confirmed_generation(int32_t generation) { confirmed_ = generation; }
+  void set_confirmed_generation(int32_t generation) {
+    if (generation != confirmed_) ++restore_mark_;
+    confirmed_ = generation;
+  }
 
   // Reports that ZooKeeper has lost metadata of `generation`. The hold is then active until a later
   // generation is confirmed, which RecoverySubsystem begins. Only the coordination loop calls it.
   void report_lost_metadata(int32_t generation) {
-    if (generation > reported_) reported_ = generation;
+    if (generation <= reported_) return;
+    ++restore_mark_;
+    reported_ = generation;
   }
   int32_t reported_generation() const { return reported_; }
   bool has_unconfirmed_report() const { return reported_ >= confirmed_; }
@@ -47,6 +58,7 @@ class DeletionHold {
  private:
   std::atomic<State> state_{State::released};
   std::atomic<int32_t> confirmed_{0}, reported_{-1};
+  std::atomic<int64_t> restore_mark_{0};
   std::atomic<bool> is_retention_paused_{false};
 };
 

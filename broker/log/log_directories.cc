@@ -225,9 +225,10 @@ void LogDirectories::start_timers(LogDirectory& directory) {
   const auto checkpoint_every = [&](Duration interval, Checkpoint which) {
     every(interval, [&upkeep, which] { upkeep.write_checkpoint(which); });
   };
-  every(Duration::seconds(1), [&upkeep] {
+  every(Duration::seconds(1), [this, &upkeep] {
     upkeep.tend_descriptors();
     upkeep.directory().replicas().sync_soon(upkeep.pool());
+    strays_.remove_due(*upkeep.directory().health(), scheduler_.now());
   });
   every(DirectorySpace::kProbeInterval, [this, &upkeep] {
     upkeep.tend_space();

@@ -22,6 +22,7 @@
 #include "broker/log/log_scheduler.h"
 #include "broker/log/log_table.h"
 #include "broker/log/log_upkeep.h"
+#include "broker/log/stray_remover.h"
 #include "protocol/base/loop.h"
 
 namespace quokka {
@@ -137,6 +138,7 @@ class LogDirectories {
   LogTable& logs() { return logs_; }
   LogUpkeep& upkeep() { return upkeep_; }
   LogMoves& moves() { return moves_; }
+  StrayRemover& strays() { return strays_; }
   DeletionHold& deletion_hold() { return deletion_hold_; }
   // After load(). It includes the ids that are still being stored.
   std::vector<Uuid> promoted_mirrors();
@@ -178,6 +180,7 @@ class LogDirectories {
   LogUpkeep upkeep_;
   LogMoves moves_;
   DeletionHold deletion_hold_;
+  StrayRemover strays_{disk_, random_, logs_, deletion_hold_};
   bool has_read_links_ = false;  // Loop
 };
 

@@ -205,27 +205,22 @@ void PartitionFollower::end_outdated_log() {
   if (log_->health()->hangs()) return;
   std::string outdated;
   bool is_replaced = false;
-  Disk* disk = nullptr;
   {
     StateLock lock(*log_->mutex);
     outdated = std::exchange(outdated_log_, {});
     // A replica can be elected before it learns that it has joined the ISR.
     is_replaced = (following_ || has_caught_up_) && outage_epoch_.load() <= outdated_in_;
-    disk = &log_->log->files().disk();
   }
-  if (outdated.empty() || keeps_everything()) return;
+  if (outdated.empty()) return;
   if (!is_replaced) {
     return log_warn(
         "Keeping the outdated log of {} in {}: the leader failed during the new copy, so the "
         "partition may lack some of its records",
         name_, outdated);
   }
-  const auto pending = log_->health()->activity().compound.begin();
-  const std::string deleted =
-      parent_directory(outdated) + "/" +
-      marked_directory_name(name_, Uuid{0, static_cast<uint64_t>(clock_.wall_now().ms)},
-                            DirectoryName::Kind::deleted);
-  if (disk->rename(outdated, deleted)) directories_.logs().remove_later({deleted}, {});
+  const int64_t restore_mark = directories_.deletion_hold().restore_mark();
+  if (!keeps_everything()) return directories_.strays().remove(*log_->health(), {name_, outdated});
+  directories_.strays().remove_unless_restored({name_, outdated}, restore_mark);
 }
 
 Offset PartitionFollower::log_end() const {
@@ -447,6 +442,7 @@ Status PartitionFollower::keep_committed(Truncation decide) {
   if (Status status = refuse_if_hanging(); !status) return status;
   std::optional<Offset> from;
   StrayReason reason = StrayReason::committed_truncated;
+  const int64_t restore_mark = directories_.deletion_hold().restore_mark();
   {
     MutexLock lock(*log_->mutex);
     if (!following_) return {};
@@ -456,18 +452,20 @@ Status PartitionFollower::keep_committed(Truncation decide) {
     if (!from && effects.truncate_to && follows_outage(outage_epoch_, log)) {
       from = effects.truncate_to;
       reason = StrayReason::tail_after_outage;
-    } else if (!from && keeps_everything()) {
-      from = effects.truncate_fully_and_start_at ? local_log_start(log) : effects.truncate_to;
-      reason = StrayReason::tail_after_restore;
     } else if (!from) {
       from = acknowledged_records_cut(effects, log, log_->acks.end);
-      reason = StrayReason::acknowledged_tail;
+      reason = from ? StrayReason::acknowledged_tail : StrayReason::tail_after_restore;
+      if (keeps_everything())
+        from = effects.truncate_fully_and_start_at ? local_log_start(log) : effects.truncate_to;
     }
     if (!guard_on("H1 b") || !from || std::max(*from, local_log_start(log)) >= log.log_end())
       return {};
   }
   const Result<std::string> path = directories_.logs().set_aside(name_, reason, from);
-  return path ? Status() : path.error();
+  if (!path) return path.error();
+  if (reason == StrayReason::tail_after_restore)
+    directories_.strays().remove_unless_restored({name_, *path}, restore_mark);
+  return {};
 }
 
 template <class Truncation>

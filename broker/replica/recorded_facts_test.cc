@@ -59,6 +59,13 @@ struct Broker : testing::ReplicasOnMemory {
     restart(true);
     return steps < 0;
   }
+  void pass_seconds(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      run();
+      loop.advance(Duration::seconds(1));
+    }
+    run();
+  }
   int64_t table_writes() {
     return std::ranges::count(disk.operations(), kTable, &MemoryDisk::Operation::to);
   }
@@ -622,6 +629,58 @@ TEST(RecordedFacts, AReplicaDeletesNothingDuringAnUnconfirmedRestore) {
   using enum StrayReason;
   EXPECT_EQ(broker.stray_reasons(),
             (std::multiset{tail_after_restore, tail_after_restore, removed_after_restore}));
+}
+
+// Gives a follower an uncommitted tail, and truncates it and removes the replica during the check
+// that follows a reconnection to ZooKeeper.
+void discard_records_during_check(Broker& broker, Offset acknowledged_end = Offset(0)) {
+  broker.follow({kTwo}, Offset(0), Offset(5));
+  {
+    const PartitionLogPtr log = broker.log();
+    StateLock lock(*log->mutex);
+    log->acks.end = acknowledged_end;
+  }
+  broker.directories->deletion_hold().set(DeletionHold::State::checking);
+  PartitionFollower& follower = broker.partition()->follower();
+  ASSERT_TRUE(follower.truncate_diverging(LeaderEpoch(1), {LeaderEpoch(1), Offset(8)}));
+  ASSERT_EQ(broker.table->stop(kPartition, LeaderEpoch(2), true), ErrorCode::NONE);
+  broker.pass_seconds(120);
+  ASSERT_EQ(broker.stray_reasons().count(StrayReason::removed_after_restore), 1U)
+      << "the check has not ended";
+}
+
+TEST(RecordedFacts, AnOrdinaryReconnectionLeavesNoStrayDirectory) {
+  Broker broker;
+  ASSERT_NO_FATAL_FAILURE(discard_records_during_check(broker));
+  broker.directories->deletion_hold().set(DeletionHold::State::released);
+  broker.pass_seconds(120);
+  EXPECT_TRUE(broker.stray_reasons().empty());
+}
+
+TEST(RecordedFacts, AcknowledgedRecordsStayAfterAnOrdinaryReconnection) {
+  Broker broker;
+  ASSERT_NO_FATAL_FAILURE(discard_records_during_check(broker, Offset(10)));
+  broker.directories->deletion_hold().set(DeletionHold::State::released);
+  broker.pass_seconds(120);
+  using enum StrayReason;
+  EXPECT_EQ(broker.stray_reasons(), (std::multiset{acknowledged_tail, acknowledged_tail}));
+}
+
+TEST(RecordedFacts, RecordsStayIfARestoreShowsShortlyAfterTheCheckAndIsConfirmedAtOnce) {
+  const std::vector<std::function<void(DeletionHold&)>> signs{
+      [](DeletionHold& hold) { hold.set(DeletionHold::State::unconfirmed); },
+      [](DeletionHold& hold) { hold.set_confirmed_generation(1); }};
+  for (const auto& show_sign : signs) {
+    Broker broker;
+    ASSERT_NO_FATAL_FAILURE(discard_records_during_check(broker));
+    broker.directories->deletion_hold().set(DeletionHold::State::released);
+    broker.pass_seconds(5);
+    show_sign(broker.directories->deletion_hold());
+    broker.directories->deletion_hold().set(DeletionHold::State::released);
+    broker.pass_seconds(120);
+    using enum StrayReason;
+    EXPECT_EQ(broker.stray_reasons(), (std::multiset{tail_after_restore, removed_after_restore}));
+  }
 }
 
 }  // namespace

@@ -32,8 +32,8 @@ std::optional<StrayReason> reason_to_keep(const PartitionLogPtr& log, std::optio
     if (log->log->log_end() == log->log->log_start()) return std::nullopt;
     if (outage && *outage <= log->log->epochs().latest()) outage.reset();
   }
-  if (hold.is_active()) return StrayReason::removed_after_restore;
-  return outage || is_needed ? std::optional(StrayReason::removed_after_outage) : std::nullopt;
+  if (outage || is_needed) return StrayReason::removed_after_outage;
+  return hold.is_active() ? std::optional(StrayReason::removed_after_restore) : std::nullopt;
 }
 
 // Sets the uncommitted acks=1 records of a log aside, because the partition may lack them. Returns false if that fails.
@@ -531,9 +531,16 @@ ErrorCode ReplicaTable::remove_stopped_log(const TopicPartition& name, const Rem
   surroundings_.directories.logs().give_up_future(name);
   if (!surroundings_.directories.logs().find(name) && !surroundings_.directories.logs().is_offline(name)) return ErrorCode::NONE;
   LogTable& logs = surroundings_.directories.logs();
-  std::optional<StrayReason> reason = reason_to_keep(logs.find(name), removal.outage_while_away, surroundings_.directories.deletion_hold(), removal.is_needed);
-  if (!reason && removal.topic_stays && !copy_acknowledged_tail(logs, name)) reason = StrayReason::acknowledged_tail;
-  return reason ? logs.set_aside(name, *reason).code() : logs.remove(name).code();
+  const DeletionHold& hold = surroundings_.directories.deletion_hold();
+  const int64_t restore_mark = hold.restore_mark();
+  std::optional<StrayReason> reason = reason_to_keep(logs.find(name), removal.outage_while_away, hold, removal.is_needed);
+  const bool may_go = !reason || (reason == StrayReason::removed_after_restore && !hold.awaits_confirmation());
+  if (may_go && removal.topic_stays && !copy_acknowledged_tail(logs, name)) reason = StrayReason::acknowledged_tail;
+  if (!reason) return logs.remove(name).code();
+  const Result<std::string> path = logs.set_aside(name, *reason);
+  if (path && may_go && reason == StrayReason::removed_after_restore)
+    surroundings_.directories.strays().remove_unless_restored({name, *path, Duration::millis(config_of_(name.topic)->file_delete_delay_ms)}, restore_mark);
+  return path.code();
 }
 
 bool ReplicaTable::has_other_log(const TopicPartition& name, const TopicId& topic_id, LeaderEpoch leader_epoch) const {

@@ -22,9 +22,11 @@ constexpr std::array<StrayReasonText, 10> kStrayReasons{{
     {"removed-after-outage",
      "the replica was moved away or replaced during or after an outage of replicas"},
     {"removed-after-restore",
-     "the replica was removed or replaced while ZooKeeper may have been restored"},
+     "the replica was removed or replaced while ZooKeeper may have been restored (if it was "
+     "not, the broker may remove the directory by itself)"},
     {"tail-after-restore",
-     "the leader lacked these records while ZooKeeper may have been restored"},
+     "the leader lacked these records while ZooKeeper may have been restored (if it was not, the "
+     "broker may remove the directory by itself)"},
     {"mirror-diverged", "the source of the mirror lacked these records"},
     {"acknowledged-tail", "the leader was replaced before its acks=1 records were replicated"},
 }};

@@ -20,8 +20,8 @@ enum class StrayReason {
   outdated_copy,          // A compacted log is being replicated again from its start.
   topic_replaced,         // The topic was deleted and created again.
   removed_after_outage,   // The replica was moved away during or after an outage of replicas.
-  removed_after_restore,  // The replica was removed while a restore of ZooKeeper was unconfirmed.
-  tail_after_restore,     // A follower discarded these records during an unconfirmed restore.
+  removed_after_restore,  // The replica was removed while the DeletionHold was active.
+  tail_after_restore,     // A follower discarded these records while the DeletionHold was active.
   mirror_diverged,        // An operator truncated a mirror that differed from its source.
   acknowledged_tail,      // A replaced leader had acknowledged these records with acks=1.
 };
