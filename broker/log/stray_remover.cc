@@ -7,8 +7,9 @@
 namespace quokka {
 namespace {
 
-// A broker whose own check has passed may still learn of a restore from a peer, if it stays
-// connected. The wait also lets reads of a removed replica finish.
+// How long a stray directory stays after the DeletionHold is released. This broker can miss a
+// restore of ZooKeeper that another broker reports a moment later. The wait also lets fetches
+// finish that are still reading a removed replica.
 constexpr Duration kRestoreNoticeTime = Duration::seconds(20);
 
 }  // namespace
@@ -39,7 +40,8 @@ void StrayRemover::remove_due(DirectoryHealth& health, MonoTime now) {
   {
     MutexLock lock(mutex_);
     const bool is_released = !hold_.holds_retention();
-    const int64_t restore_mark = hold_.restore_mark();  // It must be read second.
+    // The mark changes before the hold is released, so this order cannot miss a restore.
+    const int64_t restore_mark = hold_.restore_mark();
     for (Held& each : std::exchange(held_, {})) {
       const bool is_here = parent_directory(each.stray.path) == health.path();
       each.released_at = is_released ? std::optional(each.released_at.value_or(now)) : std::nullopt;

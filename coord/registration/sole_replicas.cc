@@ -32,7 +32,8 @@ Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader&
     const bool has_other = std::ranges::any_of(state.isr, [&](BrokerId id) { return others.contains(id); });
     if (contains(state.isr, broker) && !has_other) sole.push_back(partition);
   }
-  // The deletion of a topic takes its partitions offline, and leaves any one replica in the ISR. It may then wait for this very broker.
+  // A topic deletion takes the partitions offline and keeps an arbitrary replica in each ISR. If that replica were a reason not to start this broker, the
+  // deletion would wait for the broker forever.
   const auto is_offline = [&](const TopicPartition& partition) { return found.states.at(partition).leader.value < 0; };
   if (!deletes_topics || std::ranges::none_of(sole, is_offline)) co_return sole;
   const auto marked = co_await async_call<std::vector<std::string>>(loop, &ClusterReader::children, reader, std::string(znodes::kDeleteTopics));
