@@ -215,7 +215,8 @@ int64_t FetchLane::on_partition(Member& member, const PartitionResponse& fetched
   const bool is_diverging = fetched.diverging_epoch.end_offset.value >= 0;
   if (is_diverging || fetched.error_code != ErrorCode::NONE) {
     const ErrorCode code = is_diverging ? ErrorCode::OFFSET_OUT_OF_RANGE : fetched.error_code;
-    if (code == ErrorCode::OFFSET_OUT_OF_RANGE) partition->cursor.on_rejected(is_diverging);
+    if (code == ErrorCode::OFFSET_OUT_OF_RANGE)
+      partition->cursor.on_rejected(fetched.diverging_epoch.end_offset);
     partition->fail(source_error(code, "partition " + partition->source.str()), now);
     ports_.place(partition);
     return 0;

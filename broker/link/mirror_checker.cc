@@ -220,13 +220,14 @@ Async<NoResult> MirrorChecker::compare(Items items) {
       continue;
     }
     const Bytes records = found->records.bytes.value_or(Bytes());
-    co_await compare_fetched(item, &item == &items.front(), records);
+    co_await compare_fetched(item, &item == &items.front(), records, found->high_watermark);
   }
   co_return {};
 }
 
 // Only the first partition of a request gets a batch of any size, or from remote storage.
-Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, Bytes fetched) {
+Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, Bytes fetched,
+                                               Offset source_end) {
   MirroredPartition& partition = *item.partition;
   // A read from remote storage may have been too slow, or compaction has removed the last batches.
   const bool may_be_empty =
@@ -240,18 +241,28 @@ Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, 
   }
   partition.probe_misses = 0;
   if (is_long(item.range)) budget_.on_fetched(std::ssize(fetched), scope_.loop().now());
-  auto work = [log = partition.log, range = item.range,
-               theirs = std::vector(fetched.begin(), fetched.end())] {
+  auto work = [log = partition.log, range = item.range, log_end = partition.log_end,
+               successors = partition.cursor.successor_search(), source_end,
+               theirs = std::vector(fetched.begin(), fetched.end())]() -> Result<Comparison> {
+    if (successors && range.from >= log_end)
+      return successors->read({}, theirs, range.from, source_end);
     const auto ours =
         log.read(range.from, std::max(probe_bytes(range, 0), static_cast<int32_t>(theirs.size())));
-    return ours ? compare_records(*ours, theirs, range)
-                : Error{ErrorCode::KAFKA_STORAGE_ERROR, ours.error().message};
+    if (!ours) return Error{ErrorCode::KAFKA_STORAGE_ERROR, ours.error().message};
+    return successors ? successors->read(*ours, theirs, range.from, source_end)
+                      : compare_records(*ours, theirs, range);
   };
   Awaited<Result<Comparison>> compared(scope_.loop());
   scope_.on_pool(pool_, std::move(work), compared.callback());
   const Result<Comparison> comparison = co_await compared;
   finish(item, comparison ? Status() : comparison.error(), [&] {
+    const bool was_searching = partition.cursor.successor_search() != nullptr;
     partition.cursor.on_compared(*comparison);
+    if (was_searching && partition.cursor.is_proven())
+      log_info(
+          "The mirror {} continues although the source has rejected its stored leader epoch, "
+          "because later records replace all that differ",
+          partition.log.replica()->name());
     if (!comparison->is_different && comparison->next < item.range.limit) partition.on_progress();
   });
   co_return {};

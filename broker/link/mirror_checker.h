@@ -45,7 +45,8 @@ class MirrorChecker {
   Async<ListedOffsets> ask_retained(const Items& items, const ListedOffsets& starts);
   Async<NoResult> compare_all(std::string broker);
   Async<NoResult> compare(Items items);
-  Async<NoResult> compare_fetched(const Item& item, bool is_first, Bytes fetched);
+  Async<NoResult> compare_fetched(const Item& item, bool is_first, Bytes fetched,
+                                  Offset source_end);
   void fill(const Item& item);
   // Applies the outcome of a step, unless the partition has been restarted since it began.
   void finish(const Item& item, const Status& status, const std::function<void()>& apply = {});

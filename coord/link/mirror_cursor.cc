@@ -9,6 +9,13 @@
 #include "protocol/base/invariants.h"
 
 namespace quokka::links {
+namespace {
+
+// An error restarts the search for successors, and a source that has grown extends it. It must end
+// although the source keeps throttling it, or grows faster than it reads.
+constexpr int32_t kSuccessorRoundsMax = 50;
+
+}  // namespace
 
 void MirrorCursor::go(Step step, Offset offset) {
   step_ = step;
@@ -37,6 +44,7 @@ void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset so
   const CheckedEvent event(*this);
   log_ = log;
   differs_from_ = Offset();
+  successors_.reset();
   source_start_ = source_start;
   source_end_ = source_end;
   low_ = std::max(log.start, source_start);
@@ -126,6 +134,7 @@ void MirrorCursor::look_back(Probe probe, Offset limit, int64_t width) {
 
 void MirrorCursor::on_compared(const Comparison& comparison) {
   const CheckedEvent event(*this);
+  if (probe_ == Probe::successors) return on_successors_read(comparison);
   if (comparison.common_end.value >= 0) {
     window_.common_end = comparison.common_end;
     window_.common_epoch = comparison.source_epoch;
@@ -152,7 +161,7 @@ void MirrorCursor::on_end_checked() {
   const bool is_equal = window_.common_end == log_.end, has_overlap = source_start_ < log_.end;
   const bool is_refuted =
       rejection_ == Rejection::diverging || (rejection_ == Rejection::unknown_epoch && has_overlap);
-  if (!is_equal && is_refuted && guard_on("L17 epoch")) return on_other_records(log_.end + -1);
+  if (!is_equal && is_refuted && guard_on("L17 epoch")) return on_epoch_refuted();
   if (log_.lacks_start && allows_differences_) return go(Step::truncate, Offset(0));
   // The source would reject the same epoch again.
   if (rejection_ != Rejection::none && (is_equal || !has_overlap))
@@ -162,6 +171,49 @@ void MirrorCursor::on_end_checked() {
   awaits_acceptance_ = !is_equal && source_epoch_.value >= 0;
   if (!awaits_acceptance_) rejection_ = Rejection::none;
   go(Step::copy, log_.end);
+}
+
+// The source also rejects an inherited epoch if the earlier leader went on to copy records of a
+// newer one. A SuccessorSearch therefore decides whether the mirror continues.
+void MirrorCursor::on_epoch_refuted() {
+  // After an unclean election, either limit alone may be too high. A producer's retry can get the
+  // same offset again, and the new leader may have uncommitted records of the rejected epoch.
+  const Offset shared_end = std::max(low_, std::min(window_.common_end, rejected_epoch_end_));
+  if (!is_epoch_inherited_ || rejection_ != Rejection::diverging || !log_.is_compacted ||
+      allows_differences_ || shared_end >= log_.end)
+    return on_other_records(log_.end + -1);
+  if (++successor_rounds_ > kSuccessorRoundsMax) return on_unexplained_end();
+  // If a log has removed a later tombstone, only an earlier value in the other log shows that.
+  const bool reads_all = log_.is_outdated || log_.compacted_end > shared_end;
+  probe_ = Probe::successors;
+  successors_ = std::make_shared<SuccessorSearch>(shared_end, log_.end);
+  window_ = {reads_all ? low_ : shared_end, source_end_};
+  go(Step::compare, window_.from);
+}
+
+void MirrorCursor::on_successors_read(const Comparison& comparison) {
+  const bool has_found_all = !comparison.is_different && successors_->has_found_all();
+  if (!has_found_all && !comparison.is_different && !allows_differences_) {
+    if (comparison.next >= window_.limit) {
+      window_.limit = successors_->source_end();
+      ++successor_rounds_;
+    }
+    if (successor_rounds_ <= kSuccessorRoundsMax) return go(Step::compare, comparison.next);
+  }
+  successors_.reset();
+  if (!has_found_all && guard_on("L17 successors")) return on_unexplained_end();
+  source_epoch_ = LeaderEpoch();
+  on_accepted();
+  go(Step::copy, log_.end);
+}
+
+void MirrorCursor::on_unexplained_end() {
+  on_difference(
+      log_.end + -1, Step::stopped,
+      fmt::format("The source may have other records than the mirror before offset {}, as after "
+                  "an unclean leader election. It has rejected the mirror's leader epoch, and the "
+                  "records that compaction has left do not show that the logs agree.",
+                  log_.end.value));
 }
 
 void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reason) {
@@ -182,6 +234,7 @@ void MirrorCursor::end_search() {
 }
 
 void MirrorCursor::on_accepted() {
+  is_epoch_inherited_ = false;
   awaits_acceptance_ = false;
   rejection_ = Rejection::none;
 }
@@ -192,12 +245,13 @@ void MirrorCursor::on_appended(Offset end, LeaderEpoch source_epoch) {
   if (step_ == Step::copy || step_ == Step::fill) go(Step::copy, end);
 }
 
-void MirrorCursor::on_rejected(bool is_diverging) {
+void MirrorCursor::on_rejected(Offset epoch_end) {
   const CheckedEvent event(*this);
   // If the offset is out of range again although the bounds include it, the epoch is the cause.
   const Rejection by_range =
       rejection_ == Rejection::none ? Rejection::out_of_range : Rejection::unknown_epoch;
-  rejection_ = is_diverging ? Rejection::diverging : by_range;
+  rejection_ = epoch_end.value >= 0 ? Rejection::diverging : by_range;
+  rejected_epoch_end_ = epoch_end;
   check_again();
 }
 
@@ -214,9 +268,10 @@ void MirrorCursor::check_invariants() const {
     case Step::ask_bounds:
       break;
     case Step::compare:
-      // Both logs have the offset.
+      // Both logs have the offset, except that successors may be only in the source.
       QUOKKA_CHECK_LE(std::max(log_.start, source_start_).value, offset_.value);
-      QUOKKA_CHECK_LT(offset_.value, std::min(log_.end, source_end_).value);
+      if (probe_ != Probe::successors)
+        QUOKKA_CHECK_LT(offset_.value, std::min(log_.end, source_end_).value);
       QUOKKA_CHECK(window_.from <= offset_ && offset_ < window_.limit,
                    "the comparison has left its window");
       break;

@@ -1,6 +1,7 @@
 // Decides whether the log of one mirrored partition may continue with the source's records. PURE.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -43,13 +44,16 @@ class MirrorCursor {
     // place of the promotion is forgotten.
     std::optional<Offset> fork{};
     bool is_adopted = false;
-    LeaderEpoch source_epoch{};  // as an earlier leader has reported it
+    LeaderEpoch
+        source_epoch{};  // An earlier leader has reported it, maybe before its last appends.
   };
 
   explicit MirrorCursor(const History& history)
       : fork_(history.fork), is_adopted_(history.is_adopted), source_epoch_(history.source_epoch) {}
 
   ComparedRange range() const;
+  // For `compare`: unless it is null, it reads the records instead of compare_records().
+  std::shared_ptr<SuccessorSearch> successor_search() const { return successors_; }
   bool may_append() const { return step_ == Step::copy || step_ == Step::fill; }
   // False while only the source's response to source_epoch() can show that the logs agree.
   bool is_proven() const { return step_ == Step::copy && !awaits_acceptance_; }
@@ -71,8 +75,9 @@ class MirrorCursor {
   // The source has responded to a fetch without an error.
   void on_accepted();
   void on_appended(Offset end, LeaderEpoch source_epoch);
-  // The source has rejected a fetch with a diverging epoch, or else with OFFSET_OUT_OF_RANGE.
-  void on_rejected(bool is_diverging);
+  // The source has rejected a fetch with a diverging epoch that ends at `epoch_end`, or with
+  // OFFSET_OUT_OF_RANGE if that is -1.
+  void on_rejected(Offset epoch_end);
   // The next batches have gaps, and the log is outdated.
   void on_purge_suspected();
 
@@ -80,7 +85,7 @@ class MirrorCursor {
   void check_invariants() const;
 
  private:
-  enum class Probe { fork, last_record, search };
+  enum class Probe { fork, last_record, successors, search };
   enum class Rejection { none, out_of_range, unknown_epoch, diverging };
 
   void check_end();
@@ -89,6 +94,9 @@ class MirrorCursor {
   void on_own_records(Offset from);
   void on_other_records(Offset from);
   void on_end_checked();
+  void on_epoch_refuted();
+  void on_successors_read(const Comparison& comparison);
+  void on_unexplained_end();
   // The logs agree at most below `limit`.
   void on_difference(Offset limit, Step otherwise, std::string reason);
   // Compares the records before `limit`, in growing windows until it finds a common one.
@@ -102,7 +110,10 @@ class MirrorCursor {
   Step step_ = Step::ask_bounds;
   Offset offset_;
   LeaderEpoch source_epoch_;
+  bool is_epoch_inherited_ = true;  // It is from History, and the source has not accepted it yet.
   Rejection rejection_ = Rejection::none;
+  Offset rejected_epoch_end_;
+  int32_t successor_rounds_ = 0;
   std::string reason_;
   Offset differs_from_;
 
@@ -117,6 +128,7 @@ class MirrorCursor {
   };
   Offset low_;  // Both logs have the offsets from here on.
   Window window_;
+  std::shared_ptr<SuccessorSearch> successors_;
 };
 
 }  // namespace quokka::links

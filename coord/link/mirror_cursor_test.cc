@@ -4,12 +4,15 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cctype>
 #include <random>
+#include <string>
 #include <vector>
 
 #include "coord/link/source_batches.h"
 #include "protocol/base/invariants.h"
 #include "protocol/base/testing/schedules.h"
+#include "protocol/records/control_record.h"
 #include "protocol/records/record_batch.h"
 #include "protocol/records/testing/test_records.h"
 
@@ -31,6 +34,35 @@ struct ModelLog {
     }
     return *this;
   }
+  // Appends a record for each letter, which is its key. A dot is a record that compaction has
+  // removed, and a capital letter is a tombstone.
+  ModelLog& add_keys(std::string_view keys, ProducerId transaction = ProducerId()) {
+    is_compacted = true;
+    for (const char letter : keys) {
+      BatchBuilder builder({.base_offset = end,
+                            .leader_epoch = LeaderEpoch(7),
+                            .producer_id = transaction,
+                            .is_transactional = transaction.value >= 0});
+      const std::string key(1, static_cast<char>(std::tolower(letter)));
+      builder.add(0, bytes_of(key), key[0] == letter ? std::optional(bytes_of("v")) : std::nullopt);
+      if (letter != '.') batches.push_back(builder.build());
+      end = end + 1;
+    }
+    return *this;
+  }
+  ModelLog& add_marker(ProducerId transaction, ControlRecordType type) {
+    const Batch marker = write_end_transaction_marker(transaction, ProducerEpoch(0), {type}, 0);
+    BatchBuilder builder({.base_offset = end,
+                          .producer_id = transaction,
+                          .is_transactional = true,
+                          .is_control = true});
+    DecompressionScratch scratch;
+    EXPECT_TRUE(visit_records(BatchView(marker), scratch,
+                              [&](const RecordView& record) { builder.add_at(end, record); }));
+    batches.push_back(builder.build());
+    end = end + 1;
+    return *this;
+  }
   ModelLog& delete_below(int64_t offset) {
     start = Offset(offset);
     std::erase_if(batches,
@@ -46,22 +78,26 @@ struct ModelLog {
   }
 
   std::vector<Batch> batches;
-  Offset start{0}, end{0};
+  Offset start{0}, end{0}, compacted_end{0};
   bool is_compacted = false, is_outdated = false, is_purged = false;
 };
 
-// Returns the number of comparisons.
-int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source) {
+// Returns the number of comparisons. They read `later`, if the source has changed since the bounds.
+int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source,
+          const ModelLog* later = nullptr) {
+  const ModelLog& read = later != nullptr ? *later : source;
   cursor.on_bounds(
-      {local.start, local.end, local.is_compacted, false, local.is_outdated, Offset(0),
+      {local.start, local.end, local.is_compacted, false, local.is_outdated, local.compacted_end,
        local.is_purged, local.start, local.start == local.end && local.start > source.start},
       source.start, source.end);
   int probes = 0;
   for (; cursor.step() == Step::compare && probes < 100; ++probes) {
     EXPECT_GE(cursor.offset(), std::max(local.start, source.start));
-    EXPECT_LT(cursor.offset(), std::min(local.end, source.end));
-    cursor.on_compared(
-        *compare_records(local.at(cursor.offset()), source.at(cursor.offset()), cursor.range()));
+    const std::shared_ptr<SuccessorSearch> search = cursor.successor_search();
+    EXPECT_LT(cursor.offset(), search ? read.end : std::min(local.end, source.end));
+    const Batch ours = local.at(cursor.offset()), theirs = read.at(cursor.offset());
+    cursor.on_compared(search ? *search->read(ours, theirs, cursor.offset(), read.end)
+                              : *compare_records(ours, theirs, cursor.range()));
   }
   return probes;
 }
@@ -129,11 +165,120 @@ TEST(MirrorCursor, L17ADivergingEpochDecidesIfCompactionHasRemovedTheBatch) {
       ASSERT_EQ(cursor.step(), Step::copy);
       EXPECT_FALSE(cursor.is_proven());
       EXPECT_EQ(cursor.source_epoch(), LeaderEpoch(3));
-      cursor.on_rejected(is_diverging);
+      cursor.on_rejected(is_diverging ? Offset(7) : Offset());
     }
     check(cursor, local, source);
     EXPECT_EQ(cursor.step(), Step::stopped);
   }
+}
+
+ModelLog table(std::string_view keys) { return ModelLog().add_keys(keys); }
+
+// Returns what a new leader does once the source has rejected the stored epoch, which ends at
+// `epoch_end`.
+Step after_rejection(const ModelLog& local, const ModelLog& source, const ModelLog* later = nullptr,
+                     int64_t epoch_end = 2) {
+  const InvariantChecks invariants;
+  MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
+  check(cursor, local, source);
+  EXPECT_FALSE(cursor.is_proven());
+  cursor.on_rejected(Offset(epoch_end));
+  check(cursor, local, source, later);
+  if (cursor.step() == Step::copy) {
+    EXPECT_TRUE(cursor.is_proven());
+    EXPECT_EQ(cursor.offset(), local.end);
+    EXPECT_EQ(cursor.source_epoch(), LeaderEpoch()) << "the source would reject it again";
+  }
+  return cursor.step();
+}
+
+TEST(MirrorCursor, AStaleEpochDoesNotStopALogWhoseLastRecordsWereCompacted) {
+  EXPECT_EQ(after_rejection(table("abcd"), table("ab..xdc")), Step::copy);
+  EXPECT_EQ(after_rejection(table("abab"), table("....bA")), Step::copy) << "no common record";
+  EXPECT_EQ(after_rejection(table("abc"), table("ab.").add_keys(std::string(200, 'x') + "c")),
+            Step::copy);
+  const ModelLog later = table("ab.").add_keys(std::string(100, 'x') + "c");
+  EXPECT_EQ(after_rejection(table("abc"), table("ab.xc"), &later), Step::copy)
+      << "the successor is replaced during the search";
+}
+
+TEST(MirrorCursor, L17ARecordWithoutASuccessorShowsATruncation) {
+  EXPECT_EQ(after_rejection(table("abcd"), table("ab..xd")), Step::stopped);
+  EXPECT_EQ(after_rejection(table("abA"), table("ab.x")), Step::stopped) << "a lost tombstone";
+  EXPECT_EQ(after_rejection(table("ab.d"), table("abx.d")), Step::stopped) << "x would be missing";
+  EXPECT_EQ(after_rejection(table("ab.d"), table("abx.dx")), Step::copy);
+  EXPECT_EQ(after_rejection(table("abxry"), table("ab.r.y")), Step::stopped) << "r is a retry";
+  EXPECT_EQ(after_rejection(table("abxy"), table("ab..y"), nullptr, 3), Step::stopped)
+      << "the epoch ends later in the source than in the mirror";
+}
+
+TEST(MirrorCursor, L17ATombstoneThatOneLogHasRemovedNeedsTheWholeLogs) {
+  ModelLog purged = table(".b.d");
+  purged.compacted_end = Offset(3);
+  EXPECT_EQ(after_rejection(purged, table("ab..d")), Step::stopped) << "the mirror has deleted a";
+  EXPECT_EQ(after_rejection(purged, table("Ab..d")), Step::copy);
+  ModelLog deleted = table(".b.A.d");
+  deleted.compacted_end = Offset(5);
+  EXPECT_EQ(after_rejection(deleted, table("ab....d")), Step::stopped) << "a lost tombstone";
+  ModelLog outdated = table("kbxy");
+  outdated.is_outdated = true;
+  EXPECT_EQ(after_rejection(outdated, table(".b..xy")), Step::stopped)
+      << "the source has deleted k";
+}
+
+TEST(MirrorCursor, ASearchThatNeverReachesTheSourcesEndStops) {
+  MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
+  const ModelLog local = table("abc");
+  ModelLog source = table("ab.x");
+  cursor.on_rejected(Offset(2));
+  cursor.on_bounds({local.start, local.end, true}, source.start, source.end);
+  for (int reads = 0; reads < 1000 && cursor.step() == Step::compare; ++reads) {
+    const Batch ours = local.at(cursor.offset()), theirs = source.at(cursor.offset());
+    source.add_keys("x");
+    const std::shared_ptr<SuccessorSearch> search = cursor.successor_search();
+    cursor.on_compared(search ? *search->read(ours, theirs, cursor.offset(), source.end)
+                              : *compare_records(ours, theirs, cursor.range()));
+  }
+  EXPECT_EQ(cursor.step(), Step::stopped);
+}
+
+TEST(MirrorCursor, ASearchThatKeepsFailingEnds) {
+  MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
+  const ModelLog local = table("abc"), source = table("ab.c");
+  cursor.on_rejected(Offset(2));
+  for (int errors = 0; errors < 100 && cursor.step() != Step::stopped; ++errors) {
+    cursor.on_bounds({local.start, local.end, true}, source.start, source.end);
+    while (cursor.step() == Step::compare && !cursor.successor_search())
+      cursor.on_compared(
+          *compare_records(local.at(cursor.offset()), source.at(cursor.offset()), cursor.range()));
+    cursor.check_again();
+  }
+  EXPECT_EQ(cursor.step(), Step::stopped);
+}
+
+TEST(MirrorCursor, L17OnlyACommittedRecordIsASuccessor) {
+  const ProducerId producer(5);
+  const ModelLog open = table("ab.").add_keys("c", producer);
+  const auto ended = [&](ModelLog log, ControlRecordType type) {
+    return log.add_marker(producer, type);
+  };
+  EXPECT_EQ(after_rejection(table("abc"), open), Step::stopped);
+  EXPECT_EQ(after_rejection(table("abc"), ended(open, ControlRecordType::ABORT)), Step::stopped);
+  EXPECT_EQ(after_rejection(table("abc"), ended(open, ControlRecordType::COMMIT)), Step::copy);
+  const ModelLog begun = table("a").add_keys("b", producer);
+  EXPECT_EQ(after_rejection(ended(begun, ControlRecordType::COMMIT),
+                            ended(ModelLog(begun).add_keys("."), ControlRecordType::ABORT)),
+            Step::stopped)
+      << "the source has lost the commit marker";
+}
+
+TEST(MirrorCursor, L17AnEpochThatTheSourceOnceAcceptedIsNotStale) {
+  MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
+  check(cursor, table("abc"), table("ab.c"));
+  cursor.on_accepted();
+  cursor.on_rejected(Offset(2));
+  check(cursor, table("abc"), table("ab.c"));
+  EXPECT_EQ(cursor.step(), Step::stopped);
 }
 
 TEST(MirrorCursor, L17EarlierRecordsShowATruncationWithoutAnEpoch) {

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "coord/link/link_znode.h"
 #include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/links/site_records.h"
 
@@ -194,6 +195,33 @@ TEST(LinkOutageTest, CompactionDoesNotHideThatTheSourceWasTruncated) {
   west.run(kAccept);
   ASSERT_TRUE(reaches(west, "orders", {0, 5}));
   EXPECT_EQ(consume(west, "orders"), consume(east, "orders"));
+}
+
+TEST(LinkOutageTest, CompactionAndAStaleSourceEpochDoNotStopAnEqualMirror) {
+  Site east(1, {{"log.cleaner.backoff.ms", "100"}}), west;
+  east.create_topic("orders", 1,
+                    {{"cleanup.policy", "compact"},
+                     {"segment.bytes", "1024"},
+                     {"min.cleanable.dirty.ratio", "0.01"}});
+  write(east, "orders", {"kept", "kept"});
+  const int32_t stale_epoch = east.znodes().partition_state("orders", 0).value().leader_epoch.value;
+  east.restart_broker(1);
+  ASSERT_EQ(write(east, "orders", {"overwritten"}), 1);
+  west.link_from(east, "orders");
+  ASSERT_EQ(west.servers().stop_broker(1), 0);
+  // A crash leaves this epoch if it comes before the controller's next poll.
+  const std::string path = links::link_path("orders");
+  links::Link link = links::decode_link("orders", west.znodes().text(path).value()).value();
+  link.mirrors.at("orders").source_epochs = {stale_epoch};
+  west.znodes().write(path, links::encode_link(link, false).value());
+
+  write_numbered(east, "orders", std::string(600, 'x'), 3);
+  ASSERT_TRUE(
+      eventually_slowly(kWaitMs, [&] { return consume(east, "orders").at(1) != "1:overwritten"; }));
+  west.start_broker(1);
+  ASSERT_TRUE(reaches(west, "orders", {0, 5}));
+  EXPECT_EQ(consume(west, "orders").back(), consume(east, "orders").back());
+  west.run("link promote --name orders --execute");
 }
 
 TEST(LinkOutageTest, TransactionsGoOnAfterAFailoverFromAFrozenSourceWithOneBrokerDown) {

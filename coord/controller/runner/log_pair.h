@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "coord/controller/record_mismatches.h"
-#include "coord/controller/runner/unmatched_records.h"
 #include "protocol/records/compression.h"
 #include "protocol/records/record_batch.h"
+#include "protocol/records/unmatched_records.h"
 
 namespace quokka {
 

@@ -1,4 +1,4 @@
-#include "coord/controller/runner/unmatched_records.h"
+#include "protocol/records/unmatched_records.h"
 
 #include "protocol/records/control_record.h"
 
@@ -20,7 +20,7 @@ void UnmatchedRecords::on_record(const BatchView& batch, KeyHash key, bool is_to
     if (uncommitted_[batch.producer_id()].insert_or_assign(*key, update).second)
       ++uncommitted_count_;
   }
-  if (keys_.size() + uncommitted_count_ > kKeysMax) is_final_ = true;
+  if (keys_.size() + uncommitted_count_ > keys_max_) is_final_ = true;
 }
 
 void UnmatchedRecords::apply(size_t key, Update update) {

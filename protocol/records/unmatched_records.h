@@ -11,18 +11,21 @@
 namespace quokka {
 
 // Replicas compact independently. A record that one log lacks is harmless once a later, committed
-// record has the same key. LogPair owns this class, and passes records in the order of offsets.
+// record has the same key. A comparison of two logs owns this class, and passes records in the
+// order of offsets.
 class UnmatchedRecords {
  public:
   using KeyHash = std::optional<size_t>;
+
+  UnmatchedRecords() = default;
+  // The logs count as different once more keys than that wait for a later record.
+  explicit UnmatchedRecords(size_t keys_max) : keys_max_(keys_max) {}
 
   void on_record(const BatchView& batch, KeyHash key, bool is_tombstone, bool is_unmatched);
   bool empty() const { return keys_.empty() && uncommitted_.empty() && !is_final_; }
   bool needs_later_records() const { return !empty() && !is_final_; }
 
  private:
-  static constexpr size_t kKeysMax = 2'000'000;  // about 100 MB
-
   struct Update {
     Offset batch_end;
     bool needs_successor = false;
@@ -31,6 +34,7 @@ class UnmatchedRecords {
   void apply(size_t key, Update update);
   void on_marker(const BatchView& batch);
 
+  size_t keys_max_ = 2'000'000;  // about 100 MB
   std::unordered_map<size_t, Offset> keys_;
   std::map<ProducerId, std::unordered_map<size_t, Update>> uncommitted_;
   size_t uncommitted_count_ = 0;
