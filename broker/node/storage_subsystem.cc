@@ -92,8 +92,7 @@ Async<Status> StorageSubsystem::open() {
 
 Async<Status> StorageSubsystem::detect_missing_disks() {
   if (!identity_.has_empty_directory) co_return Status();
-  const auto found = co_await find_sole_replicas(context_.zookeeper(), context_.self(),
-                                                 context_.config().delete_topic_enable);
+  const auto found = co_await find_sole_replicas(context_.zookeeper(), context_.self());
   if (!found) co_return found.error();
   const auto expect = [this, partitions = *found] { return directories_.expect_logs(partitions); };
   co_return co_await context_.on_pool(expect);

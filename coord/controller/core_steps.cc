@@ -104,10 +104,12 @@ std::optional<LeaderAndIsr> ControllerCore::decide(const TopicPartition& tp,
 
   if (picture_.is_deleting(tp.topic)) {
     if (state.leader.value < 0) return std::nullopt;
+    // Kafka also shrinks the ISR to one replica. If that broker had just lost its disk, it would
+    // refuse to start as the only in-sync replica, while the deletion waits for it.
     LeaderAndIsr none = state;
     none.leader = kNoLeader;
     none.leader_epoch = state.leader_epoch.next();
-    none.isr = {state.isr.empty() ? state.leader : state.isr.back()};
+    if (none.isr.empty()) none.isr = {state.leader};
     return none;
   }
   if (inquiries_.contains(tp)) return decide_by_logs(tp, effects);

@@ -182,22 +182,15 @@ TEST_F(RegistrationTest, SoleReplicasAreInSyncWithoutAnotherBrokerThatRuns) {
   put_state(1, "2");
   put_state(2, "2");
   put_state(3, "1");  // 4 has no state yet
-  const auto sole = [&](bool deletes_topics = true) {
+  const auto sole = [&] {
     std::optional<Result<std::vector<TopicPartition>>> found;
-    spawn(scope, find_sole_replicas({zk, loop}, BrokerId(1), deletes_topics), [&](Result<std::vector<TopicPartition>> result) { found = std::move(result); });
+    spawn(scope, find_sole_replicas({zk, loop}, BrokerId(1)), [&](Result<std::vector<TopicPartition>> result) { found = std::move(result); });
     loop.run_ready();
     return found->value();
   };
   EXPECT_EQ(sole(), (std::vector<TopicPartition>{{"t", PartitionIndex(0)}, {"t", PartitionIndex(3)}}));
   server.put("/brokers/ids/2", znodes::encode(broker_at("h", 9093)));
   EXPECT_EQ(sole(), (std::vector<TopicPartition>{{"t", PartitionIndex(3)}}));
-  server.put("/admin/delete_topics/other", "");
-  EXPECT_EQ(sole().size(), 1U);
-  server.put("/admin/delete_topics/t", "");
-  EXPECT_TRUE(sole().empty()) << "the deletion waits for this broker";
-  EXPECT_EQ(sole(/*deletes_topics=*/false).size(), 1U);
-  server.put("/brokers/topics/t/partitions/3/state", R"({"controller_epoch":1,"leader":1,"version":1,"leader_epoch":4,"isr":[1]})");
-  EXPECT_EQ(sole().size(), 1U) << "the deletion has not begun";
 }
 
 class BrokerRegistrationTest : public RegistrationTest {

@@ -12,7 +12,7 @@
 namespace quokka {
 namespace {
 
-Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader& reader, BrokerId broker, bool deletes_topics) {
+Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader& reader, BrokerId broker) {
   const auto live = co_await async_call<ClusterReader::Brokers>(loop, &ClusterReader::brokers, reader);
   std::set<BrokerId> others;
   for (const LiveBroker& each : live.found) others.insert(each.view.id);
@@ -32,25 +32,18 @@ Async<std::vector<TopicPartition>> read_sole_replicas(Loop& loop, ClusterReader&
     const bool has_other = std::ranges::any_of(state.isr, [&](BrokerId id) { return others.contains(id); });
     if (contains(state.isr, broker) && !has_other) sole.push_back(partition);
   }
-  // A topic deletion takes the partitions offline and keeps an arbitrary replica in each ISR. If that replica were a reason not to start this broker, the
-  // deletion would wait for the broker forever.
-  const auto is_offline = [&](const TopicPartition& partition) { return found.states.at(partition).leader.value < 0; };
-  if (!deletes_topics || std::ranges::none_of(sole, is_offline)) co_return sole;
-  const auto marked = co_await async_call<std::vector<std::string>>(loop, &ClusterReader::children, reader, std::string(znodes::kDeleteTopics));
-  const std::set<std::string> deleted(marked.begin(), marked.end());
-  std::erase_if(sole, [&](const TopicPartition& partition) { return is_offline(partition) && deleted.contains(partition.topic); });
   co_return sole;
 }
 
 }  // namespace
 
-Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker, bool deletes_topics) {
+Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker) {
   // A reader that has failed completes no read, so its failure has to end the search.
   Awaited<Result<std::vector<TopicPartition>>> result(zk.loop);
   const auto reader = ClusterReader::make(zk.session, [fail = result.callback()](ZkOutcome outcome, const std::string& path) {
     fail(zookeeper_error("read", path, outcome));
   });
-  spawn(result.scope(), read_sole_replicas(zk.loop, *reader, broker, deletes_topics), result.callback());
+  spawn(result.scope(), read_sole_replicas(zk.loop, *reader, broker), result.callback());
   co_return co_await result;
 }
 

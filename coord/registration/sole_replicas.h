@@ -10,8 +10,7 @@
 namespace quokka {
 
 // The partitions of which the broker is an in-sync replica, and no registered broker is another one. If the broker came with an empty log, it could be elected,
-// and the other replicas would truncate theirs to that. Reads the state of every partition assigned to the broker. Partitions that are offline
-// for the deletion of their topic do not count, unless `deletes_topics` (delete.topic.enable) is false: the controller then discards the request.
-Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker, bool deletes_topics);
+// and the other replicas would truncate theirs to that. Reads the state of every partition assigned to the broker.
+Async<Result<std::vector<TopicPartition>>> find_sole_replicas(AsyncSession zk, BrokerId broker);
 
 }  // namespace quokka

@@ -13,7 +13,8 @@ namespace quokka {
 bool ControllerRunner::Shell::needs_term_stamp(const Effects& effects) const {
   return std::ranges::any_of(effects.state_writes, [this](const StateWrite& write) {
     const PartitionPicture* partition = core_->picture().partition(write.tp);
-    if (partition == nullptr || !partition->state) return true;
+    if (partition == nullptr || !partition->state || core_->picture().is_deleting(write.tp.topic))
+      return true;
     const LeaderAndIsr& before = *partition->state;
     return !difference(before.isr, write.state.isr).empty() || !before.eligibility.empty() ||
            before.eligibility.shared_end.value >= 0;
