@@ -23,8 +23,10 @@ void StrayRemover::remove(DirectoryHealth& health, const DispensableStray& stray
   if (renamed && !*renamed) return;  // An operator has moved or removed it.
   Status status = renamed ? Status() : renamed.error();
   if (status.code() == kOutOfSpace) status = disk_.remove_tree(stray.path);
-  if (!status) return log_warn("Cannot remove {}: {}", stray.path, status.error().message);
-  log_info("Removed {}: its records are no longer needed", stray.path);
+  if (!status)
+    return log_warn("Cannot remove {}, which stays until `quokka stray` removes it: {}", stray.path,
+                    status.error().message);
+  log_info("Removing {}: its records are no longer needed", stray.path);
   if (renamed) logs_.remove_later({deleted}, stray.delete_delay);
 }
 

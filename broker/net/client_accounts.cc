@@ -4,6 +4,16 @@
 #include <utility>
 
 namespace quokka {
+namespace {
+
+// The arguments are shares of a loop's time, and `total` includes the handshakes.
+bool do_requests_saturate(double total, double handshakes) {
+  const double requests = total - handshakes;
+  return requests >= ClientAccounts::kSaturatedShare ||
+         (total >= ClientAccounts::kSaturatedShare && requests > handshakes);
+}
+
+}  // namespace
 
 std::shared_ptr<ClientAccounts::Account> ClientAccounts::of(ClientName client) {
   client.client_id.resize(std::min(client.client_id.size(), kClientIdBytesMax));
@@ -26,11 +36,8 @@ std::optional<std::vector<ClientLoad>> ClientAccounts::measure(MonoTime now, Dur
     handshakes = handshakes + account->used[kHandshake];
   }
   const bool has_storm = share_of(handshakes + waited) >= kSaturatedShare;
-  const double requests = share_of(total) - share_of(handshakes);
-  const bool do_requests_saturate =
-      requests >= kSaturatedShare ||
-      (share_of(total) >= kSaturatedShare && requests > share_of(handshakes));
-  const bool has_only_storm = has_storm && !do_requests_saturate;
+  const bool has_only_storm =
+      has_storm && !do_requests_saturate(share_of(total), share_of(handshakes));
   saturated_for_ =
       has_storm || share_of(total) >= kSaturatedShare ? saturated_for_ + interval : Duration();
   const bool is_saturated = saturated_for_ >= kSaturatedFor;
