@@ -35,6 +35,19 @@ MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const Mi
           facts.log_start};
 }
 
+void log_continuation(const TopicPartition& partition, SuccessorSearch::Verdict verdict) {
+  if (verdict == SuccessorSearch::Verdict::explained)
+    log_info(
+        "The source has compacted the last records of the mirror {}, and its later records replace "
+        "them",
+        partition);
+  else
+    log_warn(
+        "The source has compacted the last records of the mirror {}, and too many to compare them "
+        "by key. Only the leader epoch can show whether the source was truncated",
+        partition);
+}
+
 }  // namespace
 
 void MirrorChecker::add(const MirroredPartitionPtr& partition) {
@@ -234,7 +247,9 @@ Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, 
       is_first && partition.probe_misses >= 4 && partition.log.replica()->config()->cleanup_compact;
   if (!BatchCursor(fetched).next() && !may_be_empty) {
     partition.probe_misses = std::min(partition.probe_misses + 1, 8);
-    finish(item, is_first ? source_error(ErrorCode::OFFSET_NOT_AVAILABLE,
+    // An error would restart a search for successors, whose first reads would reset the misses.
+    const bool is_error = is_first && !partition.cursor.successor_search();
+    finish(item, is_error ? source_error(ErrorCode::OFFSET_NOT_AVAILABLE,
                                          "partition " + partition.source.str())
                           : Status());
     co_return {};
@@ -244,25 +259,26 @@ Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, 
   auto work = [log = partition.log, range = item.range, log_end = partition.log_end,
                successors = partition.cursor.successor_search(), source_end,
                theirs = std::vector(fetched.begin(), fetched.end())]() -> Result<Comparison> {
-    if (successors && range.from >= log_end)
-      return successors->read({}, theirs, range.from, source_end);
-    const auto ours =
-        log.read(range.from, std::max(probe_bytes(range, 0), static_cast<int32_t>(theirs.size())));
+    const int32_t bytes_max = std::max(probe_bytes(range, 0), static_cast<int32_t>(theirs.size()));
+    Result<std::vector<uint8_t>> ours = std::vector<uint8_t>();
+    if (!successors || range.from < log_end) ours = log.read(range.from, bytes_max);
     if (!ours) return Error{ErrorCode::KAFKA_STORAGE_ERROR, ours.error().message};
-    return successors ? successors->read(*ours, theirs, range.from, source_end)
-                      : compare_records(*ours, theirs, range);
+    if (!successors) return compare_records(*ours, theirs, range);
+    if (facts_of(*log.replica()).local_start > range.from)
+      return Error{ErrorCode::OFFSET_NOT_AVAILABLE,
+                   "Retention has deleted the records that were being compared."};
+    const Result<Offset> next = successors->read(*ours, theirs, range.from, source_end);
+    if (!next) return next.error();
+    return Comparison{*next};
   };
   Awaited<Result<Comparison>> compared(scope_.loop());
   scope_.on_pool(pool_, std::move(work), compared.callback());
   const Result<Comparison> comparison = co_await compared;
   finish(item, comparison ? Status() : comparison.error(), [&] {
-    const bool was_searching = partition.cursor.successor_search() != nullptr;
+    const std::shared_ptr<SuccessorSearch> search = partition.cursor.successor_search();
     partition.cursor.on_compared(*comparison);
-    if (was_searching && partition.cursor.is_proven())
-      log_info(
-          "The mirror {} continues although the source has rejected its stored leader epoch, "
-          "because later records replace all that differ",
-          partition.log.replica()->name());
+    if (search && partition.cursor.may_append())
+      log_continuation(partition.log.replica()->name(), search->verdict());
     if (!comparison->is_different && comparison->next < item.range.limit) partition.on_progress();
   });
   co_return {};

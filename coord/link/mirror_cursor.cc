@@ -11,9 +11,9 @@
 namespace quokka::links {
 namespace {
 
-// An error restarts the search for successors, and a source that has grown extends it. It must end
-// although the source keeps throttling it, or grows faster than it reads.
-constexpr int32_t kSuccessorRoundsMax = 50;
+// Nothing is copied during a search for successors, so it must end although the source has a large
+// backlog, or keeps throttling it. A read has about 1 MiB, and each start counts as several.
+constexpr int32_t kSuccessorReadsMax = 1000, kReadsPerStart = 20;
 
 }  // namespace
 
@@ -134,7 +134,7 @@ void MirrorCursor::look_back(Probe probe, Offset limit, int64_t width) {
 
 void MirrorCursor::on_compared(const Comparison& comparison) {
   const CheckedEvent event(*this);
-  if (probe_ == Probe::successors) return on_successors_read(comparison);
+  if (probe_ == Probe::successors) return on_successors_read(comparison.next);
   if (comparison.common_end.value >= 0) {
     window_.common_end = comparison.common_end;
     window_.common_epoch = comparison.source_epoch;
@@ -157,14 +157,31 @@ void MirrorCursor::on_compared(const Comparison& comparison) {
   probe_ == Probe::search ? end_search() : on_end_checked();
 }
 
+bool MirrorCursor::is_epoch_refuted() const {
+  const bool has_overlap = source_start_ < log_.end;
+  return guard_on("L17 epoch") && (rejection_ == Rejection::diverging ||
+                                   (rejection_ == Rejection::unknown_epoch && has_overlap));
+}
+
 void MirrorCursor::on_end_checked() {
+  const bool is_equal = window_.common_end == log_.end;
+  // An earlier leader may have copied records of a newer epoch than it has reported. The source can
+  // then reject that epoch although the logs agree, or accept it although they differ.
+  const bool is_epoch_in_doubt =
+      (is_epoch_inherited_ || source_epoch_.value < 0) &&
+      (is_epoch_refuted() ? rejection_ == Rejection::diverging : searched_end_ != log_.end);
+  if (!is_equal && is_epoch_in_doubt && log_.is_compacted && probe_ == Probe::last_record &&
+      low_ < log_.end && guard_on("L17 successors"))
+    return search_successors();
+  if (!is_equal && is_epoch_refuted()) return on_other_records(log_.end + -1);
+  continue_at_end();
+}
+
+void MirrorCursor::continue_at_end() {
   const bool is_equal = window_.common_end == log_.end, has_overlap = source_start_ < log_.end;
-  const bool is_refuted =
-      rejection_ == Rejection::diverging || (rejection_ == Rejection::unknown_epoch && has_overlap);
-  if (!is_equal && is_refuted && guard_on("L17 epoch")) return on_epoch_refuted();
   if (log_.lacks_start && allows_differences_) return go(Step::truncate, Offset(0));
   // The source would reject the same epoch again.
-  if (rejection_ != Rejection::none && (is_equal || !has_overlap))
+  if (rejection_ != Rejection::none && (is_equal || !has_overlap || is_epoch_refuted()))
     source_epoch_ = LeaderEpoch();
   else if (is_equal)
     source_epoch_ = window_.common_epoch;
@@ -173,47 +190,52 @@ void MirrorCursor::on_end_checked() {
   go(Step::copy, log_.end);
 }
 
-// The source also rejects an inherited epoch if the earlier leader went on to copy records of a
-// newer one. A SuccessorSearch therefore decides whether the mirror continues.
-void MirrorCursor::on_epoch_refuted() {
+void MirrorCursor::search_successors() {
+  successor_reads_ += kReadsPerStart;
+  if (successor_reads_ > kSuccessorReadsMax)
+    return end_successor_search(SuccessorSearch::Verdict::undecided);
   // After an unclean election, either limit alone may be too high. A producer's retry can get the
   // same offset again, and the new leader may have uncommitted records of the rejected epoch.
-  const Offset shared_end = std::max(low_, std::min(window_.common_end, rejected_epoch_end_));
-  if (!is_epoch_inherited_ || rejection_ != Rejection::diverging || !log_.is_compacted ||
-      allows_differences_ || shared_end >= log_.end)
-    return on_other_records(log_.end + -1);
-  if (++successor_rounds_ > kSuccessorRoundsMax) return on_unexplained_end();
-  // If a log has removed a later tombstone, only an earlier value in the other log shows that.
-  const bool reads_all = log_.is_outdated || log_.compacted_end > shared_end;
+  const Offset shared_end = std::max(
+      low_, std::min(window_.common_end, is_epoch_refuted() ? rejected_epoch_end_ : log_.end));
+  // If a later tombstone has expired in one log, only an earlier value in the other log shows that.
+  Offset from = log_.is_outdated || log_.compacted_end > shared_end ? low_ : shared_end;
+  // The records that a stored epoch may not cover are the last ones.
+  if (!is_epoch_refuted())
+    from = std::max(from, log_.end + -static_cast<int64_t>(SuccessorSearch::kKeysMax));
   probe_ = Probe::successors;
-  successors_ = std::make_shared<SuccessorSearch>(shared_end, log_.end);
-  window_ = {reads_all ? low_ : shared_end, source_end_};
-  go(Step::compare, window_.from);
+  successors_ = std::make_shared<SuccessorSearch>(
+      SuccessorSearch::Bounds{low_, shared_end, log_.end, source_end_});
+  window_ = {low_, source_end_, shared_end};
+  go(Step::compare, from);
 }
 
-void MirrorCursor::on_successors_read(const Comparison& comparison) {
-  const bool has_found_all = !comparison.is_different && successors_->has_found_all();
-  if (!has_found_all && !comparison.is_different && !allows_differences_) {
-    if (comparison.next >= window_.limit) {
-      window_.limit = successors_->source_end();
-      ++successor_rounds_;
-    }
-    if (successor_rounds_ <= kSuccessorRoundsMax) return go(Step::compare, comparison.next);
-  }
+void MirrorCursor::on_successors_read(Offset next) {
+  if (successors_->verdict() != SuccessorSearch::Verdict::open)
+    return end_successor_search(successors_->verdict());
+  if (++successor_reads_ > kSuccessorReadsMax)
+    return end_successor_search(SuccessorSearch::Verdict::undecided);
+  window_.limit = successors_->source_end();
+  go(Step::compare, next);
+}
+
+void MirrorCursor::end_successor_search(SuccessorSearch::Verdict verdict) {
+  using Verdict = SuccessorSearch::Verdict;
   successors_.reset();
-  if (!has_found_all && guard_on("L17 successors")) return on_unexplained_end();
-  source_epoch_ = LeaderEpoch();
-  on_accepted();
-  go(Step::copy, log_.end);
-}
-
-void MirrorCursor::on_unexplained_end() {
+  successor_reads_ = 0;
+  if (verdict == Verdict::explained || (verdict == Verdict::undecided && !is_epoch_refuted())) {
+    searched_end_ = log_.end;
+    return continue_at_end();
+  }
+  // The successor may have been a tombstone that has expired.
+  if (log_.is_outdated && !is_epoch_refuted()) return stop_for_purge();
+  const Offset from = std::max(low_, window_.common_end);
   on_difference(
-      log_.end + -1, Step::stopped,
-      fmt::format("The source may have other records than the mirror before offset {}, as after "
-                  "an unclean leader election. It has rejected the mirror's leader epoch, and the "
-                  "records that compaction has left do not show that the logs agree.",
-                  log_.end.value));
+      from, Step::stopped,
+      fmt::format("The source may have other records than the mirror from offset {} on, as after "
+                  "an unclean leader election, or a tombstone has expired before it was copied. "
+                  "The records that compaction has left do not show that the logs agree.",
+                  from.value));
 }
 
 void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reason) {
@@ -257,6 +279,10 @@ void MirrorCursor::on_rejected(Offset epoch_end) {
 
 void MirrorCursor::on_purge_suspected() {
   const CheckedEvent event(*this);
+  stop_for_purge();
+}
+
+void MirrorCursor::stop_for_purge() {
   if (allows_differences_) return go(Step::truncate, Offset(0));
   halt(Step::stopped,
        "The mirror has lagged for longer than delete.retention.ms, so the source may have removed "

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "coord/link/log_comparison.h"
+#include "coord/link/successor_search.h"
 #include "protocol/base/ids.h"
 
 namespace quokka::links {
@@ -52,7 +53,8 @@ class MirrorCursor {
       : fork_(history.fork), is_adopted_(history.is_adopted), source_epoch_(history.source_epoch) {}
 
   ComparedRange range() const;
-  // For `compare`: unless it is null, it reads the records instead of compare_records().
+  // For `compare`: unless it is null, it reads the records instead of compare_records(), and
+  // on_compared() gets the offset that it returns as `next`.
   std::shared_ptr<SuccessorSearch> successor_search() const { return successors_; }
   bool may_append() const { return step_ == Step::copy || step_ == Step::fill; }
   // False while only the source's response to source_epoch() can show that the logs agree.
@@ -94,9 +96,12 @@ class MirrorCursor {
   void on_own_records(Offset from);
   void on_other_records(Offset from);
   void on_end_checked();
-  void on_epoch_refuted();
-  void on_successors_read(const Comparison& comparison);
-  void on_unexplained_end();
+  bool is_epoch_refuted() const;
+  void search_successors();
+  void on_successors_read(Offset next);
+  void end_successor_search(SuccessorSearch::Verdict verdict);
+  void continue_at_end();
+  void stop_for_purge();
   // The logs agree at most below `limit`.
   void on_difference(Offset limit, Step otherwise, std::string reason);
   // Compares the records before `limit`, in growing windows until it finds a common one.
@@ -113,7 +118,8 @@ class MirrorCursor {
   bool is_epoch_inherited_ = true;  // It is from History, and the source has not accepted it yet.
   Rejection rejection_ = Rejection::none;
   Offset rejected_epoch_end_;
-  int32_t successor_rounds_ = 0;
+  int32_t successor_reads_ = 0;  // They count across the restarts of a search.
+  Offset searched_end_;          // the log end offset when a search last let the mirror continue
   std::string reason_;
   Offset differs_from_;
 

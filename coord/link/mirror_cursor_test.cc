@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <map>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -82,6 +84,13 @@ struct ModelLog {
   bool is_compacted = false, is_outdated = false, is_purged = false;
 };
 
+void compare_once(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source) {
+  const Batch ours = local.at(cursor.offset()), theirs = source.at(cursor.offset());
+  const std::shared_ptr<SuccessorSearch> search = cursor.successor_search();
+  cursor.on_compared(search ? Comparison{*search->read(ours, theirs, cursor.offset(), source.end)}
+                            : *compare_records(ours, theirs, cursor.range()));
+}
+
 // Returns the number of comparisons. They read `later`, if the source has changed since the bounds.
 int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source,
           const ModelLog* later = nullptr) {
@@ -93,11 +102,9 @@ int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source,
   int probes = 0;
   for (; cursor.step() == Step::compare && probes < 100; ++probes) {
     EXPECT_GE(cursor.offset(), std::max(local.start, source.start));
-    const std::shared_ptr<SuccessorSearch> search = cursor.successor_search();
-    EXPECT_LT(cursor.offset(), search ? read.end : std::min(local.end, source.end));
-    const Batch ours = local.at(cursor.offset()), theirs = read.at(cursor.offset());
-    cursor.on_compared(search ? *search->read(ours, theirs, cursor.offset(), read.end)
-                              : *compare_records(ours, theirs, cursor.range()));
+    EXPECT_LT(cursor.offset(),
+              cursor.successor_search() ? read.end : std::min(local.end, source.end));
+    compare_once(cursor, local, read);
   }
   return probes;
 }
@@ -174,14 +181,11 @@ TEST(MirrorCursor, L17ADivergingEpochDecidesIfCompactionHasRemovedTheBatch) {
 
 ModelLog table(std::string_view keys) { return ModelLog().add_keys(keys); }
 
-// Returns what a new leader does once the source has rejected the stored epoch, which ends at
-// `epoch_end`.
+// Returns what a new leader does if the source rejects the stored epoch, which ends at `epoch_end`.
 Step after_rejection(const ModelLog& local, const ModelLog& source, const ModelLog* later = nullptr,
                      int64_t epoch_end = 2) {
   const InvariantChecks invariants;
   MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
-  check(cursor, local, source);
-  EXPECT_FALSE(cursor.is_proven());
   cursor.on_rejected(Offset(epoch_end));
   check(cursor, local, source, later);
   if (cursor.step() == Step::copy) {
@@ -192,84 +196,174 @@ Step after_rejection(const ModelLog& local, const ModelLog& source, const ModelL
   return cursor.step();
 }
 
+// Expects the same step of a new leader if the stored epoch is missing, rejected or not rejected.
+Step after_compaction(const ModelLog& local, const ModelLog& source) {
+  const Step step = after_rejection(local, source);
+  const InvariantChecks invariants;
+  for (const LeaderEpoch epoch : {LeaderEpoch(), LeaderEpoch(3)}) {
+    MirrorCursor cursor({.source_epoch = epoch});
+    check(cursor, local, source);
+    EXPECT_EQ(cursor.step(), step) << "with epoch " << epoch.value;
+    EXPECT_EQ(cursor.source_epoch(), epoch);
+    EXPECT_EQ(cursor.is_proven(), step == Step::copy && epoch.value < 0);
+  }
+  return step;
+}
+
 TEST(MirrorCursor, AStaleEpochDoesNotStopALogWhoseLastRecordsWereCompacted) {
-  EXPECT_EQ(after_rejection(table("abcd"), table("ab..xdc")), Step::copy);
-  EXPECT_EQ(after_rejection(table("abab"), table("....bA")), Step::copy) << "no common record";
-  EXPECT_EQ(after_rejection(table("abc"), table("ab.").add_keys(std::string(200, 'x') + "c")),
+  EXPECT_EQ(after_compaction(table("abcd"), table("ab..xdc")), Step::copy);
+  EXPECT_EQ(after_compaction(table("abab"), table("....bA")), Step::copy) << "no common record";
+  EXPECT_EQ(after_compaction(table("abc"), table("ab.").add_keys(std::string(200, 'x') + "c")),
             Step::copy);
+  EXPECT_EQ(after_compaction(table("ab.d"), table("abx.dx")), Step::copy);
   const ModelLog later = table("ab.").add_keys(std::string(100, 'x') + "c");
   EXPECT_EQ(after_rejection(table("abc"), table("ab.xc"), &later), Step::copy)
       << "the successor is replaced during the search";
 }
 
 TEST(MirrorCursor, L17ARecordWithoutASuccessorShowsATruncation) {
-  EXPECT_EQ(after_rejection(table("abcd"), table("ab..xd")), Step::stopped);
-  EXPECT_EQ(after_rejection(table("abA"), table("ab.x")), Step::stopped) << "a lost tombstone";
-  EXPECT_EQ(after_rejection(table("ab.d"), table("abx.d")), Step::stopped) << "x would be missing";
-  EXPECT_EQ(after_rejection(table("ab.d"), table("abx.dx")), Step::copy);
+  EXPECT_EQ(after_compaction(table("abcd"), table("ab..xd")), Step::stopped);
+  EXPECT_EQ(after_compaction(table("ab.d"), table("abx.d")), Step::stopped) << "x would be missing";
   EXPECT_EQ(after_rejection(table("abxry"), table("ab.r.y")), Step::stopped) << "r is a retry";
   EXPECT_EQ(after_rejection(table("abxy"), table("ab..y"), nullptr, 3), Step::stopped)
       << "the epoch ends later in the source than in the mirror";
+  EXPECT_EQ(outcome(table("abcd"), table("ab..xd"), true), at(Step::truncate, 2));
 }
 
-TEST(MirrorCursor, L17ATombstoneThatOneLogHasRemovedNeedsTheWholeLogs) {
+TEST(MirrorCursor, L17ATombstoneMayExpireOnlyWithItsEarlierValues) {
+  EXPECT_EQ(after_compaction(table("abA"), table(".b.x")), Step::copy);
+  EXPECT_EQ(after_compaction(table("abA"), table("ab.x")), Step::stopped);
+  EXPECT_EQ(after_compaction(table("abA"), table("ab.xa")), Step::copy);
+  EXPECT_EQ(after_compaction(table(".b.d"), table(".bA.d")), Step::copy);
+  EXPECT_EQ(after_compaction(table("ab.d"), table("abA.d")), Step::stopped);
   ModelLog purged = table(".b.d");
   purged.compacted_end = Offset(3);
-  EXPECT_EQ(after_rejection(purged, table("ab..d")), Step::stopped) << "the mirror has deleted a";
-  EXPECT_EQ(after_rejection(purged, table("Ab..d")), Step::copy);
-  ModelLog deleted = table(".b.A.d");
-  deleted.compacted_end = Offset(5);
-  EXPECT_EQ(after_rejection(deleted, table("ab....d")), Step::stopped) << "a lost tombstone";
+  EXPECT_EQ(after_compaction(purged, table("ab..d")), Step::stopped) << "the mirror has deleted a";
+  EXPECT_EQ(after_compaction(purged, table("Ab..d")), Step::copy);
   ModelLog outdated = table("kbxy");
   outdated.is_outdated = true;
-  EXPECT_EQ(after_rejection(outdated, table(".b..xy")), Step::stopped)
-      << "the source has deleted k";
+  EXPECT_EQ(after_compaction(outdated, table(".b..xy")), Step::stopped) << "k was deleted";
 }
 
-TEST(MirrorCursor, ASearchThatNeverReachesTheSourcesEndStops) {
-  MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
-  const ModelLog local = table("abc");
-  ModelLog source = table("ab.x");
-  cursor.on_rejected(Offset(2));
-  cursor.on_bounds({local.start, local.end, true}, source.start, source.end);
-  for (int reads = 0; reads < 1000 && cursor.step() == Step::compare; ++reads) {
-    const Batch ours = local.at(cursor.offset()), theirs = source.at(cursor.offset());
-    source.add_keys("x");
-    const std::shared_ptr<SuccessorSearch> search = cursor.successor_search();
-    cursor.on_compared(search ? *search->read(ours, theirs, cursor.offset(), source.end)
-                              : *compare_records(ours, theirs, cursor.range()));
+// Compacts the letters below `end`, and lets the tombstones below `expired_end` expire.
+std::string compacted(std::string keys, size_t end, size_t expired_end) {
+  std::set<int> later;
+  for (size_t i = end; i-- > 0;) {
+    const bool is_latest = later.insert(std::tolower(keys[i])).second;
+    if (!is_latest || (i < expired_end && std::isupper(keys[i]) != 0)) keys[i] = '.';
   }
-  EXPECT_EQ(cursor.step(), Step::stopped);
+  return keys;
 }
 
-TEST(MirrorCursor, ASearchThatKeepsFailingEnds) {
-  MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
-  const ModelLog local = table("abc"), source = table("ab.c");
-  cursor.on_rejected(Offset(2));
-  for (int errors = 0; errors < 100 && cursor.step() != Step::stopped; ++errors) {
-    cursor.on_bounds({local.start, local.end, true}, source.start, source.end);
-    while (cursor.step() == Step::compare && !cursor.successor_search())
-      cursor.on_compared(
-          *compare_records(local.at(cursor.offset()), source.at(cursor.offset()), cursor.range()));
-    cursor.check_again();
+// Maps each key that has a value to the offset of that value.
+std::map<int, size_t> values_of(const std::string& keys) {
+  std::map<int, size_t> values;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    values.erase(std::tolower(keys[i]));
+    if (std::islower(keys[i]) != 0) values[keys[i]] = i;
   }
-  EXPECT_EQ(cursor.step(), Step::stopped);
+  return values;
 }
+
+TEST(MirrorCursor, L17ACompactedMirrorStopsOnlyAfterATruncationAndContinuesOnlyIfEqual) {
+  for (uint32_t seed = 1; seed <= testing::schedules(2000); ++seed) {
+    std::mt19937 random(seed);
+    const auto letters = [&](size_t count) {
+      std::string keys;
+      while (keys.size() < count) keys += "aabbccddeABCDE"[random() % 14];
+      return keys;
+    };
+    const std::string shared = letters(random() % 12), tail = letters(1 + random() % 6);
+    const size_t end = shared.size() + tail.size();
+    const bool is_truncated = seed % 2 == 0;
+    const std::string history =
+        shared + (is_truncated ? letters(tail.size()) : tail) + letters(20) + "z";
+    const size_t local_compacted = random() % end;
+    const std::string ours = compacted(shared + tail, local_compacted, random() % end);
+    const std::string theirs = compacted(history, end + random() % 20,
+                                         random() % (1 + (is_truncated ? shared.size() : end)));
+    // The records of both histories would be equal here, which counts as proof.
+    bool has_coincidence = false;
+    for (size_t i = shared.size(); i < end && is_truncated; ++i)
+      has_coincidence = has_coincidence || (ours[i] != '.' && ours[i] == theirs[i]);
+    if (has_coincidence) continue;
+    ModelLog local = table(ours);
+    local.compacted_end = Offset(static_cast<int64_t>(local_compacted));
+    SCOPED_TRACE(::testing::Message() << ours << " against " << theirs);
+    if (outcome(local, table(theirs), false).first == Step::copy)
+      EXPECT_EQ(values_of(ours + theirs.substr(end)), values_of(theirs));
+    else
+      EXPECT_TRUE(is_truncated);
+  }
+}
+
+ModelLog ended(ModelLog log, ControlRecordType type) { return log.add_marker(ProducerId(5), type); }
+ModelLog committed(const ModelLog& log) { return ended(log, ControlRecordType::COMMIT); }
+ModelLog aborted(const ModelLog& log) { return ended(log, ControlRecordType::ABORT); }
 
 TEST(MirrorCursor, L17OnlyACommittedRecordIsASuccessor) {
-  const ProducerId producer(5);
-  const ModelLog open = table("ab.").add_keys("c", producer);
-  const auto ended = [&](ModelLog log, ControlRecordType type) {
-    return log.add_marker(producer, type);
-  };
-  EXPECT_EQ(after_rejection(table("abc"), open), Step::stopped);
-  EXPECT_EQ(after_rejection(table("abc"), ended(open, ControlRecordType::ABORT)), Step::stopped);
-  EXPECT_EQ(after_rejection(table("abc"), ended(open, ControlRecordType::COMMIT)), Step::copy);
-  const ModelLog begun = table("a").add_keys("b", producer);
-  EXPECT_EQ(after_rejection(ended(begun, ControlRecordType::COMMIT),
-                            ended(ModelLog(begun).add_keys("."), ControlRecordType::ABORT)),
+  const ModelLog open = table("ab.").add_keys("c", ProducerId(5));
+  EXPECT_EQ(after_compaction(table("abc"), open), Step::stopped);
+  EXPECT_EQ(after_compaction(table("abc"), aborted(open)), Step::stopped);
+  EXPECT_EQ(after_compaction(table("abc"), committed(open)), Step::copy);
+  EXPECT_EQ(after_compaction(table("abc"), ModelLog(open).add_keys("c")), Step::copy);
+  EXPECT_EQ(after_compaction(table("ab").add_keys("cA", ProducerId(5)), aborted(table("ab.."))),
+            Step::copy)
+      << "aborted records need no successor";
+}
+
+TEST(MirrorCursor, ASuccessorMayPrecedeTheCommitOfTheRecordThatItReplaces) {
+  EXPECT_EQ(after_compaction(table("ab").add_keys("k", ProducerId(5)), committed(table("ab.k"))),
+            Step::copy);
+}
+
+TEST(MirrorCursor, L17ATransactionMustEndAlikeInBothLogs) {
+  const ModelLog shared = ModelLog().add_keys("k", ProducerId(5)).add_keys("b");
+  EXPECT_EQ(after_compaction(ModelLog(shared).add_keys(".c"), aborted(table(".b")).add_keys(".c")),
             Step::stopped)
-      << "the source has lost the commit marker";
+      << "the mirror would never get the abort marker";
+  EXPECT_EQ(after_compaction(committed(shared), aborted(table(".b."))), Step::stopped);
+  EXPECT_EQ(after_compaction(table("ab").add_keys("K", ProducerId(5)), table("ab.k")),
+            Step::stopped)
+      << "the transaction would stay open";
+}
+
+TEST(MirrorCursor, AFinishedSearchIsNotRepeatedAfterAnError) {
+  MirrorCursor cursor(kNoHistory);
+  const int probes = check(cursor, table("abc"), table("ab.c"));
+  cursor.check_again();
+  EXPECT_LT(check(cursor, table("abc"), table("ab.c")), probes);
+  EXPECT_EQ(cursor.step(), Step::copy);
+}
+
+TEST(MirrorCursor, L17AMarkerMayExpireOnlyWithItsRecords) {
+  const ModelLog begun = table("a").add_keys("b", ProducerId(5));
+  EXPECT_EQ(after_compaction(committed(begun), table("a..b")), Step::copy);
+  EXPECT_EQ(after_compaction(committed(begun), aborted(ModelLog(begun).add_keys("."))),
+            Step::stopped);
+}
+
+TEST(MirrorCursor, TheEpochDecidesAloneIfTheSearchDoesNotEnd) {
+  for (const bool is_rejected : {true, false}) {
+    for (const bool has_errors : {true, false}) {
+      MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
+      const ModelLog local = table("abc");
+      ModelLog source = table("ab.x");
+      if (is_rejected) cursor.on_rejected(Offset(2));
+      cursor.on_bounds({local.start, local.end, true}, source.start, source.end);
+      for (int reads = 0; reads < 2000 && cursor.step() == Step::compare; ++reads) {
+        if (has_errors && cursor.successor_search()) {
+          cursor.check_again();
+          cursor.on_bounds({local.start, local.end, true}, source.start, source.end);
+        }
+        ModelLog read = source;
+        read.end = source.add_keys("x").end;
+        compare_once(cursor, local, read);
+      }
+      EXPECT_EQ(cursor.step(), is_rejected ? Step::stopped : Step::copy);
+      EXPECT_FALSE(cursor.is_proven());
+    }
+  }
 }
 
 TEST(MirrorCursor, L17AnEpochThatTheSourceOnceAcceptedIsNotStale) {

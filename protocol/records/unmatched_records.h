@@ -18,17 +18,22 @@ class UnmatchedRecords {
   using KeyHash = std::optional<size_t>;
 
   UnmatchedRecords() = default;
-  // The logs count as different once more keys than that wait for a later record.
+  // It gives up once it would have to remember more keys than that.
   explicit UnmatchedRecords(size_t keys_max) : keys_max_(keys_max) {}
 
   void on_record(const BatchView& batch, KeyHash key, bool is_tombstone, bool is_unmatched);
   bool empty() const { return keys_.empty() && uncommitted_.empty() && !is_final_; }
   bool needs_later_records() const { return !empty() && !is_final_; }
+  bool has_given_up() const { return is_final_; }
+  // Unlike empty(), these disregard open transactions that hold only possible successors.
+  bool lacks_successor() const { return !keys_.empty(); }  // for a committed record
+  bool lacks_successor(size_t key) const;  // also for a record of an open transaction
+  bool lacks_marker() const;
 
  private:
   struct Update {
     Offset batch_end;
-    bool needs_successor = false;
+    bool needs_successor = false, is_unmatched = false;
   };
 
   void apply(size_t key, Update update);
