@@ -310,6 +310,9 @@ TEST(MirrorCursor, L17OnlyACommittedRecordIsASuccessor) {
   EXPECT_EQ(after_compaction(table("ab").add_keys("cA", ProducerId(5)), aborted(table("ab.."))),
             Step::copy)
       << "aborted records need no successor";
+  EXPECT_EQ(after_compaction(table("a.").add_keys("k", ProducerId(5)), aborted(table("aK."))),
+            Step::copy)
+      << "an expired tombstone does not apply to a later record";
 }
 
 TEST(MirrorCursor, ASuccessorMayPrecedeTheCommitOfTheRecordThatItReplaces) {

@@ -71,7 +71,8 @@ void SuccessorSearch::check_expiry(Log& log, const Log& other, const BatchView& 
   }
   if (batch.is_transactional() && is_in_both) log.open_in_both.insert(batch.producer_id());
   const UnmatchedRecords::KeyHash key = key_hash_of(record);
-  if (key && record.value && other.tombstones.lacks_successor(*key)) verdict_ = Verdict::different;
+  if (key && record.value && other.tombstones.lacks_successor(*key, record.offset))
+    verdict_ = Verdict::different;
 }
 
 Offset SuccessorSearch::decide(Offset end) {
@@ -91,8 +92,7 @@ Offset SuccessorSearch::decide(Offset end) {
     return bounds_.start;
   }
   for (const Log* log : {&local_, &source_})
-    if (log->values.lacks_successor() || log->values.lacks_marker() ||
-        log->tombstones.lacks_marker())
+    if (!log->values.is_explained() || log->tombstones.lacks_marker())
       return end < source_end_ ? end : conclude(Verdict::different);
   const bool has_tombstone =
       local_.tombstones.lacks_successor() || source_.tombstones.lacks_successor();

@@ -17,7 +17,7 @@ void UnmatchedRecords::on_record(const BatchView& batch, KeyHash key, bool is_to
     is_final_ = needs_successor;
   } else if (!batch.is_transactional()) {
     apply(*key, update);
-  } else if (needs_successor || lacks_successor(*key) ||
+  } else if (needs_successor || awaits_successor(*key) ||
              uncommitted_.contains(batch.producer_id())) {
     if (uncommitted_[batch.producer_id()].insert_or_assign(*key, update).second)
       ++uncommitted_count_;
@@ -32,7 +32,12 @@ bool UnmatchedRecords::lacks_marker() const {
   });
 }
 
-bool UnmatchedRecords::lacks_successor(size_t key) const {
+bool UnmatchedRecords::lacks_successor(size_t key, Offset offset) const {
+  const auto found = keys_.find(key);
+  return found != keys_.end() && offset < found->second;
+}
+
+bool UnmatchedRecords::awaits_successor(size_t key) const {
   return keys_.contains(key) || std::ranges::any_of(uncommitted_, [key](const auto& transaction) {
            const auto found = transaction.second.find(key);
            return found != transaction.second.end() && found->second.needs_successor;

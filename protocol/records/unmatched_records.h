@@ -25,10 +25,12 @@ class UnmatchedRecords {
   bool empty() const { return keys_.empty() && uncommitted_.empty() && !is_final_; }
   bool needs_later_records() const { return !empty() && !is_final_; }
   bool has_given_up() const { return is_final_; }
-  // Unlike empty(), these disregard open transactions that hold only possible successors.
   bool lacks_successor() const { return !keys_.empty(); }  // for a committed record
-  bool lacks_successor(size_t key) const;  // also for a record of an open transaction
-  bool lacks_marker() const;
+  // The same for a record with this key in the batch at `offset` or a later one.
+  bool lacks_successor(size_t key, Offset offset) const;
+  bool lacks_marker() const;  // for the transaction of an unmatched record
+  // Unlike empty(), it disregards open transactions that hold only possible successors.
+  bool is_explained() const { return !is_final_ && !lacks_successor() && !lacks_marker(); }
 
  private:
   struct Update {
@@ -36,6 +38,7 @@ class UnmatchedRecords {
     bool needs_successor = false, is_unmatched = false;
   };
 
+  bool awaits_successor(size_t key) const;
   void apply(size_t key, Update update);
   void on_marker(const BatchView& batch);
 

@@ -84,7 +84,8 @@ void LogPair::pause() {
 }
 
 void LogPair::report(RecordMismatches& mismatches) const {
-  const bool is_proved = is_done() && !has_given_up_ && has_equal_record_ && is_matched();
+  const bool is_proved = is_done() && !has_given_up_ && has_equal_record_ &&
+                         unmatched_[0].is_explained() && unmatched_[1].is_explained();
   if (differs_at_.value >= 0 || (needs_proof_ && !is_proved))
     mismatches.add(brokers_[0], brokers_[1], differs_at_);
 }
