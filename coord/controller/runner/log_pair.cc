@@ -77,15 +77,16 @@ void LogPair::skip(Offset start, Offset local_start) {
 
 void LogPair::pause() {
   if (is_matched()) return;
-  if (is_done()) give_up();
-  position_ = matched_until_;
+  if (!is_done())
+    position_ = matched_until_;
+  else if (!is_explained())
+    give_up();
   unmatched_ = {};
   open_in_both_.clear();
 }
 
 void LogPair::report(RecordMismatches& mismatches) const {
-  const bool is_proved = is_done() && !has_given_up_ && has_equal_record_ &&
-                         unmatched_[0].is_explained() && unmatched_[1].is_explained();
+  const bool is_proved = is_done() && !has_given_up_ && has_equal_record_ && is_explained();
   if (differs_at_.value >= 0 || (needs_proof_ && !is_proved))
     mismatches.add(brokers_[0], brokers_[1], differs_at_);
 }

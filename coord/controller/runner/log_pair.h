@@ -49,6 +49,7 @@ class LogPair {
   };
 
   bool is_matched() const { return unmatched_[0].empty() && unmatched_[1].empty(); }
+  bool is_explained() const { return unmatched_[0].is_explained() && unmatched_[1].is_explained(); }
   bool needs_later_records() const {
     return unmatched_[0].needs_later_records() || unmatched_[1].needs_later_records();
   }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "coord/controller/runner/control_requests.h"
+#include "coord/controller/runner/log_pair.h"
 #include "protocol/base/testing/manual_loop.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
@@ -210,6 +211,36 @@ TEST_F(RecordComparerTest, ARecordThatOneLogLacksNeedsALaterRecordWithItsKey) {
   EXPECT_EQ(compare(), "unknown");
   quokka_.records.at(Offset(69)).key = "new";
   EXPECT_EQ(compare(), "equal");
+}
+
+// One log has compacted offset 0. Producer 7 has committed its successor, and producer 8 has an
+// open transaction with the same key.
+TEST(LogPairTest, AnOpenTransactionInBothLogsIsNoMismatchAlsoAfterAPause) {
+  std::vector<std::vector<uint8_t>> batches;
+  for (const ProducerId producer : {ProducerId(), ProducerId(7), ProducerId(8)}) {
+    BatchBuilder builder({.base_offset = Offset(std::ssize(batches)),
+                          .producer_id = producer,
+                          .is_transactional = producer.value >= 0});
+    builder.add(0, bytes_of("k"), bytes_of("v"));
+    batches.push_back(builder.build());
+  }
+  batches.push_back(write_end_transaction_marker(ProducerId(7), ProducerEpoch(0),
+                                                 {ControlRecordType::COMMIT}, 0));
+  patch_base_offset(batches.back(), Offset(3));
+  FakeReplica replica;
+  replica.append(0, std::ssize(batches), "v");
+  const RecordQuery query{1, {{BrokerId(1), replica.log}, {BrokerId(2), replica.log}}, true};
+  for (const bool is_paused : {false, true}) {
+    LogPair pair(query, BrokerId(1), BrokerId(2));
+    DecompressionScratch scratch;
+    for (size_t at = 0; at < batches.size(); ++at)
+      pair.compare({BatchView(batches[at]), BatchView(batches[std::max<size_t>(at, 1)])}, scratch);
+    ASSERT_TRUE(pair.is_done());
+    if (is_paused) pair.pause();
+    RecordMismatches mismatches;
+    pair.report(mismatches);
+    EXPECT_FALSE(mismatches.find(BrokerId(1), BrokerId(2))) << "paused: " << is_paused;
+  }
 }
 
 TEST(UnmatchedRecordsTest, AbortedRecordsNeitherReplaceOthersNorNeedASuccessor) {
