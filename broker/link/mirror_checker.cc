@@ -43,8 +43,8 @@ void log_continuation(const TopicPartition& partition, SuccessorSearch::Verdict 
         partition);
   else
     log_warn(
-        "The source has compacted the last records of the mirror {}, and too many to compare them "
-        "by key. Only the leader epoch can show whether the source was truncated",
+        "The source has compacted the last records of the mirror {}, and the comparison by key has "
+        "given up. Only the leader epoch can show whether the source was truncated",
         partition);
 }
 
@@ -275,10 +275,9 @@ Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, 
   scope_.on_pool(pool_, std::move(work), compared.callback());
   const Result<Comparison> comparison = co_await compared;
   finish(item, comparison ? Status() : comparison.error(), [&] {
-    const std::shared_ptr<SuccessorSearch> search = partition.cursor.successor_search();
     partition.cursor.on_compared(*comparison);
-    if (search && partition.cursor.may_append())
-      log_continuation(partition.log.replica()->name(), search->verdict());
+    if (const auto verdict = partition.cursor.take_verdict())
+      log_continuation(partition.log.replica()->name(), *verdict);
     if (!comparison->is_different && comparison->next < item.range.limit) partition.on_progress();
   });
   co_return {};

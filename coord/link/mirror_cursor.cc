@@ -225,7 +225,9 @@ void MirrorCursor::end_successor_search(SuccessorSearch::Verdict verdict) {
   successor_reads_ = 0;
   if (verdict == Verdict::explained || (verdict == Verdict::undecided && !is_epoch_refuted())) {
     searched_end_ = log_.end;
-    return continue_at_end();
+    continue_at_end();
+    if (may_append()) verdict_ = verdict;
+    return;
   }
   // The successor may have been a tombstone that has expired.
   if (log_.is_outdated && !is_epoch_refuted()) return stop_for_purge();

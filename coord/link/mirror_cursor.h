@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "coord/link/log_comparison.h"
 #include "coord/link/successor_search.h"
@@ -74,6 +75,9 @@ class MirrorCursor {
   void check_again();
   void on_bounds(const LocalLog& log, Offset source_start, Offset source_end);
   void on_compared(const Comparison& comparison);
+  // If on_compared() has ended a search for successors and the mirror continues, this returns the
+  // search's verdict once.
+  std::optional<SuccessorSearch::Verdict> take_verdict() { return std::exchange(verdict_, {}); }
   // The source has responded to a fetch without an error.
   void on_accepted();
   void on_appended(Offset end, LeaderEpoch source_epoch);
@@ -120,6 +124,7 @@ class MirrorCursor {
   Offset rejected_epoch_end_;
   int32_t successor_reads_ = 0;  // They count across the restarts of a search.
   Offset searched_end_;          // the log end offset when a search last let the mirror continue
+  std::optional<SuccessorSearch::Verdict> verdict_;
   std::string reason_;
   Offset differs_from_;
 

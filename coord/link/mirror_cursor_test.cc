@@ -365,6 +365,9 @@ TEST(MirrorCursor, TheEpochDecidesAloneIfTheSearchDoesNotEnd) {
       }
       EXPECT_EQ(cursor.step(), is_rejected ? Step::stopped : Step::copy);
       EXPECT_FALSE(cursor.is_proven());
+      EXPECT_EQ(cursor.take_verdict(),
+                is_rejected ? std::nullopt : std::optional(SuccessorSearch::Verdict::undecided));
+      EXPECT_FALSE(cursor.take_verdict());
     }
   }
 }
