@@ -75,8 +75,8 @@ class MirrorCursor {
   void check_again();
   void on_bounds(const LocalLog& log, Offset source_start, Offset source_end);
   void on_compared(const Comparison& comparison);
-  // If on_compared() has ended a search for successors and the mirror continues, this returns the
-  // search's verdict once.
+  // Call it after on_compared(), to log why the mirror continues after a SuccessorSearch.
+  // It returns nullopt if no search has let the mirror continue since the previous call.
   std::optional<SuccessorSearch::Verdict> take_verdict() { return std::exchange(verdict_, {}); }
   // The source has responded to a fetch without an error.
   void on_accepted();

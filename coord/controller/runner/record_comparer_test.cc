@@ -213,9 +213,9 @@ TEST_F(RecordComparerTest, ARecordThatOneLogLacksNeedsALaterRecordWithItsKey) {
   EXPECT_EQ(compare(), "equal");
 }
 
-// One log has compacted offset 0. Producer 7 has committed its successor, and producer 8 has an
-// open transaction with the same key.
-TEST(LogPairTest, AnOpenTransactionInBothLogsIsNoMismatchAlsoAfterAPause) {
+// All records have the same key, and compaction has removed offset 0 from the second log.
+// Both logs have a committed record of producer 7 and an uncommitted record of producer 8.
+TEST(LogPairTest, LogsWithTheSameOpenTransactionStayEqualAfterAPause) {
   std::vector<std::vector<uint8_t>> batches;
   for (const ProducerId producer : {ProducerId(), ProducerId(7), ProducerId(8)}) {
     BatchBuilder builder({.base_offset = Offset(std::ssize(batches)),
