@@ -358,6 +358,7 @@ UNIT = [
     ("L17 epoch", "coord/link", "*.L17*"),
     ("L17 records", "coord/link", "*.L17*"),
     ("L17 successors", "coord/link", "*.L17*"),
+    ("L17 uploaded", "coord/link", "*.L17*"),
     ("L19", "coord/link", "*.L19*"),
     ("L20", "coord/link", "*.L20*"),
     ("L21", "coord/link", "*.L21*"),

@@ -143,7 +143,8 @@ void FetchLane::add_to_request(Member& member) {
   entry.partition = partition.source.partition;
   entry.current_leader_epoch = partition.route ? partition.route->leader.epoch : LeaderEpoch();
   entry.fetch_offset = member.sent;
-  if (version_ >= 12) entry.last_fetched_epoch = partition.cursor.source_epoch();
+  if (version_ >= kFetchWithEpochsVersion)
+    entry.last_fetched_epoch = partition.cursor.source_epoch();
   entry.partition_max_bytes = kLaneBytesMax;
   session_.keep(partition.source, id_of(partition));
   session_.add(partition.source, id_of(partition), entry);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/fetch/fetch_reader.h"
 #include "broker/link/link_metrics.h"
 #include "broker/log/log_directories.h"
 #include "broker/peers/leader_epoch_requester.h"
@@ -29,7 +30,8 @@ LinkFetcher::LinkFetcher(NodeContext& context, Loop& loop, TailRemover& tails, L
       bytes_in_(
           context.metrics().shared_meter(kLinkFamily, kBytesInMetric, {{"link", link_->name}})),
       place_([this](const MirroredPartitionPtr& partition) { place(partition); }),
-      checker_(source_, budget_, context.pool(), tails, place_),
+      checker_(source_, budget_, context.pool(), tails, context.services().get<FetchReader>(),
+               place_),
       scope_(loop) {}
 
 bool LinkFetcher::can_take(const Link& link) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <utility>
+
 #include "protocol/base/log.h"
 #include "protocol/records/record_batch.h"
 
@@ -17,6 +18,11 @@ int32_t probe_bytes(const ComparedRange& range, int32_t misses) {
 }
 
 bool is_long(const ComparedRange& range) { return range.limit - range.from > 1; }
+
+bool is_uploaded(const MirroredPartition& partition, Offset offset) {
+  const MirrorFacts facts = facts_of(*partition.log.replica());
+  return facts.log_start <= offset && offset < facts.local_start;
+}
 
 MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const MirrorFacts& facts,
                                     MonoTime now) {
@@ -35,19 +41,6 @@ MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const Mi
           facts.log_start};
 }
 
-void log_continuation(const TopicPartition& partition, SuccessorSearch::Verdict verdict) {
-  if (verdict == SuccessorSearch::Verdict::explained)
-    log_info(
-        "The source has compacted the last records of the mirror {}, and its later records replace "
-        "them",
-        partition);
-  else
-    log_warn(
-        "The source has compacted the last records of the mirror {}, and the comparison by key has "
-        "given up. Only the leader epoch can show whether the source was truncated",
-        partition);
-}
-
 }  // namespace
 
 void MirrorChecker::add(const MirroredPartitionPtr& partition) {
@@ -61,14 +54,16 @@ void MirrorChecker::add(const MirroredPartitionPtr& partition) {
 
 void MirrorChecker::begin_steps() {
   using Step = MirrorCursor::Step;
-  std::map<std::string, Items> unbounded, uncompared;  // by the source broker's address
+  std::map<std::string, Items> unbounded;  // by the source broker's address
+  std::map<QueueKey, Items> uncompared;
   for (Item& item : std::exchange(queued_, {})) {
     const MirroredPartition& partition = *item.partition;
     const Step step = partition.round == item.round ? partition.cursor.step() : Step::stopped;
     if (step == Step::ask_bounds)
       unbounded[item.route.address.str()].push_back(item);
     else if (step == Step::compare)
-      uncompared[item.route.address.str()].push_back(item);
+      uncompared[{item.route.address.str(), is_uploaded(partition, item.range.from)}].push_back(
+          item);
     else if (step == Step::fill)
       fill(item);
     else if (step == Step::truncate)
@@ -79,10 +74,10 @@ void MirrorChecker::begin_steps() {
       finish(item, {});
   }
   for (auto& [broker, items] : unbounded) spawn(scope_, ask_bounds(std::move(items)));
-  for (auto& [broker, items] : uncompared) {
-    const auto [waiting, is_idle] = uncompared_.try_emplace(broker);
+  for (auto& [key, items] : uncompared) {
+    const auto [waiting, is_idle] = uncompared_.try_emplace(key);
     waiting->second.insert(waiting->second.end(), items.begin(), items.end());
-    if (is_idle) spawn(scope_, compare_all(broker));
+    if (is_idle) spawn(scope_, compare_all(key));
   }
 }
 
@@ -131,12 +126,16 @@ Async<NoResult> MirrorChecker::ask_bounds(Items items) {
   const ListedOffsets retained = co_await ask_retained(items, starts);
   const MonoTime asked_at = scope_.loop().now();
   ListedOffsets ends = starts;
-  if (std::ranges::any_of(starts, [](const auto& each) { return each.second.ok(); }))
+  Result<int16_t> fetch_version = int16_t{0};
+  if (std::ranges::any_of(starts, [](const auto& each) { return each.second.ok(); })) {
     ends = co_await source_.list_offsets(broker, asked, OffsetKind::high_watermark);
+    fetch_version = co_await source_.prepare(broker, ApiKey::FETCH);
+  }
   for (const Item& item : items) {
     MirroredPartition& partition = *item.partition;
     const Result<Offset>&start = starts.at(partition.source), &end = ends.at(partition.source);
-    const Status status = !end ? end.error() : !start ? start.error() : Status();
+    Status status = !end ? end.error() : !start ? start.error() : Status();
+    if (status && !fetch_version) status = fetch_version.error();
     finish(item, status, [&] {
       const MirrorFacts facts = facts_of(*partition.log.replica());
       const MonoTime now = scope_.loop().now();
@@ -161,14 +160,15 @@ Async<NoResult> MirrorChecker::ask_bounds(Items items) {
             "The mirror {} lacks offsets {} to {}, which DeleteRecords has removed from its source",
             partition.log.replica()->name(), log.end, *start + -1);
       partition.on_source_offsets(*start, *end, asked_at);
-      partition.cursor.on_bounds(log, *start, *end);
+      partition.cursor.on_bounds(
+          log, {*start, *end, item.route.leader.epoch, *fetch_version >= kFetchWithEpochsVersion});
     });
   }
   co_return {};
 }
 
-Async<NoResult> MirrorChecker::compare_all(std::string broker) {
-  Items& waiting = uncompared_.at(broker);
+Async<NoResult> MirrorChecker::compare_all(QueueKey key) {
+  Items& waiting = uncompared_.at(key);
   while (!waiting.empty()) {
     // An adoption reads whole topics, so it obeys the link's throttle.
     const Duration wait = std::min(budget_.free_at() - scope_.loop().now(), Duration::seconds(1));
@@ -180,13 +180,13 @@ Async<NoResult> MirrorChecker::compare_all(std::string broker) {
       room -= probe_bytes(end->range, end->partition->probe_misses);
     const Items items(waiting.begin(), end);
     waiting.erase(waiting.begin(), end);
-    co_await compare(items);
+    co_await compare(items, waiting);
   }
-  uncompared_.erase(broker);
+  uncompared_.erase(key);
   co_return {};
 }
 
-Async<NoResult> MirrorChecker::compare(Items items) {
+Async<NoResult> MirrorChecker::compare(Items items, Items& waiting) {
   std::vector<FetchRequest::FetchTopic::FetchPartition> entries(items.size());
   std::vector<FetchRequest::FetchTopic> topics;
   for (const Item& item : items) {
@@ -213,8 +213,7 @@ Async<NoResult> MirrorChecker::compare(Items items) {
     budget_.on_quick_response();
   if (!response) {
     for (const Item& item : items) finish(item, response.error());
-    for (const Item& item : std::exchange(uncompared_.at(broker.str()), {}))
-      finish(item, response.error());
+    for (const Item& item : std::exchange(waiting, {})) finish(item, response.error());
     co_return {};
   }
   std::map<TopicPartition, const FetchResponse::FetchableTopicResponse::PartitionData*> fetched;
@@ -224,7 +223,13 @@ Async<NoResult> MirrorChecker::compare(Items items) {
   for (const Item& item : items) {
     const TopicPartition& source = item.partition->source;
     const auto* found = fetched[source];
-    // A consumer's quota yields a response without partitions.
+    // A consumer's quota yields a response without partitions. An error would restart a search for
+    // successors, so that a long one would never end.
+    if (found == nullptr && response->message.throttle_time_ms > 0 &&
+        item.partition->cursor.successor_search()) {
+      finish(item, {});
+      continue;
+    }
     ErrorCode code = found == nullptr ? ErrorCode::THROTTLING_QUOTA_EXCEEDED : found->error_code;
     if (code == ErrorCode::NONE && found->high_watermark < item.range.limit)
       code = ErrorCode::OFFSET_NOT_AVAILABLE;
@@ -256,18 +261,31 @@ Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, 
   }
   partition.probe_misses = 0;
   if (is_long(item.range)) budget_.on_fetched(std::ssize(fetched), scope_.loop().now());
-  auto work = [log = partition.log, range = item.range, log_end = partition.log_end,
-               successors = partition.cursor.successor_search(), source_end,
-               theirs = std::vector(fetched.begin(), fetched.end())]() -> Result<Comparison> {
-    const int32_t bytes_max = std::max(probe_bytes(range, 0), static_cast<int32_t>(theirs.size()));
-    Result<std::vector<uint8_t>> ours = std::vector<uint8_t>();
-    if (!successors || range.from < log_end) ours = log.read(range.from, bytes_max);
-    if (!ours) return Error{ErrorCode::KAFKA_STORAGE_ERROR, ours.error().message};
-    if (!successors) return compare_records(*ours, theirs, range);
-    if (facts_of(*log.replica()).local_start > range.from)
-      return Error{ErrorCode::OFFSET_NOT_AVAILABLE,
-                   "Retention has deleted the records that were being compared."};
-    const Result<Offset> next = successors->read(*ours, theirs, range.from, source_end);
+  const int32_t bytes_max =
+      std::max(probe_bytes(item.range, 0), static_cast<int32_t>(fetched.size()));
+  Result<std::vector<uint8_t>> uploaded = std::vector<uint8_t>();
+  if (is_uploaded(partition, item.range.from))
+    uploaded = co_await read_uploaded_batches(fetch_reader_, scope_.loop(), partition.log.replica(),
+                                              item.range.from, bytes_max);
+  if (!uploaded || partition.round != item.round) {
+    finish(item, uploaded ? Status() : uploaded.error());
+    co_return {};
+  }
+  const std::shared_ptr<SuccessorSearch> successors = partition.cursor.successor_search();
+  auto work = [log = partition.log, range = item.range, log_end = partition.log_end, successors,
+               source_end, bytes_max, ours = *std::move(uploaded),
+               theirs =
+                   std::vector(fetched.begin(), fetched.end())]() mutable -> Result<Comparison> {
+    if (ours.empty() && range.from < log_end) {
+      Result<std::vector<uint8_t>> local = log.read(range.from, bytes_max);
+      if (!local) return Error{ErrorCode::KAFKA_STORAGE_ERROR, local.error().message};
+      if (facts_of(*log.replica()).local_start > range.from)
+        return Error{ErrorCode::OFFSET_NOT_AVAILABLE,
+                     "Retention has deleted the records that were being compared."};
+      ours = *std::move(local);
+    }
+    if (!successors) return compare_records(ours, theirs, range);
+    const Result<Offset> next = successors->read(ours, theirs, range.from, source_end);
     if (!next) return next.error();
     return Comparison{*next};
   };
@@ -276,8 +294,11 @@ Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, 
   const Result<Comparison> comparison = co_await compared;
   finish(item, comparison ? Status() : comparison.error(), [&] {
     partition.cursor.on_compared(*comparison);
-    if (const auto verdict = partition.cursor.take_verdict())
-      log_continuation(partition.log.replica()->name(), *verdict);
+    if (successors && partition.cursor.may_append())
+      log_info(
+          "The source has compacted the last records of the mirror {}, and its later records "
+          "replace them",
+          partition.log.replica()->name());
     if (!comparison->is_different && comparison->next < item.range.limit) partition.on_progress();
   });
   co_return {};

@@ -1,13 +1,17 @@
 // Performs the steps of MirrorCursor that precede copying.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/link/fetch_budget.h"
 #include "broker/link/mirrored_partition.h"
 #include "broker/link/source_client.h"
 #include "broker/link/tail_remover.h"
+#include "broker/link/uploaded_batches.h"
 #include "protocol/messages/fetch.h"
 
 namespace quokka::links {
@@ -18,11 +22,12 @@ class MirrorChecker {
  public:
   // All references must outlive this object.
   MirrorChecker(SourceClient& source, FetchBudget& budget, Pool& pool, TailRemover& tails,
-                const PlacePartition& place)
+                FetchReader& fetch_reader, const PlacePartition& place)
       : source_(source),
         budget_(budget),
         pool_(pool),
         tails_(tails),
+        fetch_reader_(fetch_reader),
         place_(place),
         scope_(source.loop()) {}
 
@@ -37,14 +42,18 @@ class MirrorChecker {
     ComparedRange range;
   };
   using Items = std::vector<Item>;
+  // The source broker's address, and whether the mirror's records are in remote storage. Those have
+  // a queue of their own, so that an outage of the object store delays no other partition.
+  using QueueKey = std::pair<std::string, bool>;
 
   void begin_steps();
   Async<NoResult> ask_bounds(Items items);
   // Returns the first offsets of the source that the mirrors' retention would keep, where a mirror
   // starts later than the source.
   Async<ListedOffsets> ask_retained(const Items& items, const ListedOffsets& starts);
-  Async<NoResult> compare_all(std::string broker);
-  Async<NoResult> compare(Items items);
+  Async<NoResult> compare_all(QueueKey key);
+  // If the request fails, `waiting` fails too.
+  Async<NoResult> compare(Items items, Items& waiting);
   Async<NoResult> compare_fetched(const Item& item, bool is_first, Bytes fetched,
                                   Offset source_end);
   void fill(const Item& item);
@@ -55,8 +64,9 @@ class MirrorChecker {
   FetchBudget& budget_;
   Pool& pool_;
   TailRemover& tails_;
+  FetchReader& fetch_reader_;
   const PlacePartition& place_;
-  std::map<std::string, Items> uncompared_;  // by the source broker that has a comparison in flight
+  std::map<QueueKey, Items> uncompared_;  // Each queue has a comparison in flight.
   Items queued_;
   Scope scope_;
 };

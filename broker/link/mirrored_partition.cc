@@ -20,6 +20,8 @@ MirrorCursor::History history_of(const Mirror& mirror, const Partition& replica)
     history.fork = Offset(index < mirror.fork_offsets.size() ? mirror.fork_offsets[index] : -1);
   if (index < mirror.source_epochs.size())
     history.source_epoch = LeaderEpoch(mirror.source_epochs[index]);
+  if (index < mirror.source_epoch_ends.size())
+    history.source_epoch_end = Offset(mirror.source_epoch_ends[index]);
   if (index < std::min(mirror.past_forks.size(), mirror.past_epochs.size()))
     if (const int32_t last = replica.state().last_epoch.value;
         last >= 0 && last < mirror.past_epochs[index])
@@ -137,6 +139,12 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   const MirrorFacts facts = facts_of(*log.replica());
   told.high_watermark = facts.high_watermark.value;
   told.source_epoch = cursor.source_epoch().value;
+  // Each new value rewrites the link's znode. It is reported only while the log does not grow, and
+  // a later leader may be unable to compare the last record.
+  const bool is_lasting = problem_ && now - failing_since_ > kTransientFor;
+  const bool is_only_remote = facts.log_start < facts.log_end && facts.local_start == facts.log_end;
+  if (is_only_remote || (facts.config->cleanup_compact && (!is_wanted || is_lasting)))
+    told.source_epoch_end = cursor.source_epoch_end().value;
   told.has_checked_followers = facts.has_checked_followers;
   told.is_under_min_isr = facts.is_under_min_isr;
   told.has_transactions = facts.has_transactions;
@@ -159,7 +167,6 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   }
   if (cursor.step() == Step::stopped) return in(PartitionPhase::stopped, cursor.reason());
   if (!stored_stop.empty()) return in(PartitionPhase::stopped, stored_stop);
-  const bool is_lasting = problem_ && now - failing_since_ > kTransientFor;
   if (!is_wanted) return in(PartitionPhase::idle, problem_ ? problem_->message : "");
   if (is_lasting)
     return in(detaches(*problem_) ? PartitionPhase::detached : PartitionPhase::stalled,

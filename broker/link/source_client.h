@@ -15,7 +15,7 @@
 
 namespace quokka::links {
 
-inline constexpr int16_t kFetchWithIdsVersion = 13;
+inline constexpr int16_t kFetchWithEpochsVersion = 12, kFetchWithIdsVersion = 13;
 // It is that of a default Java consumer.
 inline constexpr Duration kFetchTimeout = Duration::seconds(30);
 

@@ -73,6 +73,8 @@ struct Mirror {
   // For each partition, the source's leader epoch of the last copied batch, or -1. A new leader
   // needs it if compaction has removed that batch.
   std::vector<int32_t> source_epochs{};
+  // For each partition, the log end offset to which that epoch applies, or -1.
+  std::vector<int64_t> source_epoch_ends{};
   // The fork offsets and leader epochs with which a reversal has ended. A log with older epochs
   // behind its fork was restored from a backup, and has its own records again.
   std::vector<int64_t> past_forks{};

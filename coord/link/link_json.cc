@@ -50,7 +50,8 @@ FIELDS(Mirror, FIELD(id), FIELD(reversed_id), FIELD(topic_id), FIELD(source_topi
        FIELD(source_topic_id), FIELD(state), FIELD(partition_count), FIELD(is_paused),
        FIELD(since_ms), FIELD(attempt), FIELD(stopped_partitions), FIELD(stop_reason),
        FIELD(fork_offsets), FIELD(promotion), FIELD(source_epochs), FIELD(origins),
-       FIELD(is_adopted), FIELD(past_forks), FIELD(past_epochs), FIELD(is_reversed))
+       FIELD(is_adopted), FIELD(past_forks), FIELD(past_epochs), FIELD(is_reversed),
+       FIELD(source_epoch_ends))
 FIELDS(LinkOptions, FIELD(source_servers), FIELD(topics), FIELD(excluded_topics), FIELD(groups),
        FIELD(prefix), FIELD(source_prefix), FIELD(copies_offsets), FIELD(copies_acls),
        FIELD(follows_deletions), FIELD(throttle), FIELD(connections), FIELD(sync_interval_ms))
@@ -82,7 +83,7 @@ FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
        FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted), FIELD(has_caught_up),
        FIELD(proof_age_ms), FIELD(source_epoch), FIELD(has_checked_followers),
        FIELD(is_under_min_isr), FIELD(has_transactions), FIELD(lacks_start), FIELD(is_outdated),
-       FIELD(last_epoch))
+       FIELD(last_epoch), FIELD(source_epoch_end))
 FIELDS(MirrorProgress, FIELD(mirror), FIELD(attempt), FIELD(partitions))
 FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kept_groups),
        FIELD(failed_groups), FIELD(connection_error), FIELD(cuts), FIELD(survey),

@@ -36,11 +36,16 @@ void store_stops(Mirror& mirror, const LinkProgress& progress) {
 void store_source_epochs(Mirror& mirror, const LinkProgress& progress) {
   for (int32_t index = 0; index < mirror.partition_count; ++index) {
     const PartitionProgress* partition = progress.find(mirror, index);
-    if (partition == nullptr || partition->phase != PartitionPhase::copying ||
-        (partition->source_epoch < 0 && mirror.source_epochs.empty()))
+    if (partition == nullptr ||
+        (partition->phase != PartitionPhase::copying && partition->source_epoch_end < 0))
       continue;
-    mirror.source_epochs.resize(static_cast<size_t>(mirror.partition_count), -1);
-    mirror.source_epochs[static_cast<size_t>(index)] = partition->source_epoch;
+    const auto store = [&](auto& values, auto value) {
+      if (value < 0 && values.empty()) return;
+      values.resize(static_cast<size_t>(mirror.partition_count), -1);
+      values[static_cast<size_t>(index)] = value;
+    };
+    store(mirror.source_epochs, partition->source_epoch);
+    store(mirror.source_epoch_ends, partition->source_epoch_end);
   }
 }
 
@@ -253,6 +258,7 @@ void begin_promotion(Link& link, const std::vector<std::string>& topics, bool is
     mirror.promotion.was_on_trial = mirror.is_on_trial();
     if (offsets_at_ms.contains(topic)) mirror.promotion.offsets_at_ms = offsets_at_ms.at(topic);
     mirror.source_epochs.clear();
+    mirror.source_epoch_ends.clear();
     mirror.origins.clear();
     mirror.past_forks.clear();
     mirror.past_epochs.clear();

@@ -315,6 +315,21 @@ TEST(LinkProgress, AStopOfAnEarlierAttemptIsNotStoredAgain) {
   EXPECT_TRUE(link.mirrors["orders"].stopped_partitions.empty());
 }
 
+TEST(LinkProgress, TheEndOfASourceEpochIsStoredOnlyWithThatEpoch) {
+  Link link = link_of_orders();
+  const Mirror& mirror = link.mirrors["orders"];
+  using Stored = std::pair<std::vector<int32_t>, std::vector<int64_t>>;
+  const auto stored_after = [&](PartitionPhase phase, int32_t epoch, int64_t end) {
+    advance_mirrors(link,
+                    progress_of({.phase = phase, .source_epoch = epoch, .source_epoch_end = end}));
+    return Stored(mirror.source_epochs, mirror.source_epoch_ends);
+  };
+  EXPECT_EQ(stored_after(PartitionPhase::copying, 3, -1), Stored({3}, {}));
+  EXPECT_EQ(stored_after(PartitionPhase::idle, 4, 50), Stored({4}, {50}));
+  EXPECT_EQ(stored_after(PartitionPhase::checking, 3, -1), Stored({4}, {50}));
+  EXPECT_EQ(stored_after(PartitionPhase::copying, 5, -1), Stored({5}, {-1}));
+}
+
 TEST(LinkProgress, ATopicIsWritableOnlyWhenItIsSealedAndItsLeadersKnowThat) {
   Link link = link_of_orders();
   link.revision = 5;

@@ -12,8 +12,8 @@ namespace quokka::links {
 namespace {
 
 // Nothing is copied during a search for successors, so it must end although the source has a large
-// backlog, or keeps throttling it. A read has about 1 MiB, and each start counts as several.
-constexpr int32_t kSuccessorReadsMax = 1000, kReadsPerStart = 20;
+// backlog, or keeps failing. A read has about 1 MiB, and each start counts as several.
+constexpr int32_t kSuccessorReadsMax = 10'000, kReadsPerStart = 200;
 
 }  // namespace
 
@@ -40,18 +40,17 @@ void MirrorCursor::check_again() {
   if (step_ != Step::stopped) step_ = Step::ask_bounds;
 }
 
-void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset source_end) {
+void MirrorCursor::on_bounds(const LocalLog& log, const SourceLog& source) {
   const CheckedEvent event(*this);
   log_ = log;
   differs_from_ = Offset();
   successors_.reset();
-  source_start_ = source_start;
-  source_end_ = source_end;
-  low_ = std::max(log.start, source_start);
+  source_ = source;
+  low_ = std::max(log.start, source.start);
   if (fork_ && log.end <= std::max(*fork_, Offset(0))) fork_.reset();
   if (is_adopted_ && fork_ && log.lacks_start && !allows_differences_)
     return halt(Step::stopped, fmt::format("The adopted topic lacks the source's offsets {} to {}.",
-                                           source_start.value, log.first.value - 1));
+                                           source.start.value, log.first.value - 1));
   if (is_adopted_ && log.first == log.end && !log.lacks_start) fork_.reset();
   fork_ ? check_fork(*fork_) : check_end();
 }
@@ -60,7 +59,7 @@ void MirrorCursor::on_bounds(const LocalLog& log, Offset source_start, Offset so
 // have got the same offset in both. It is the only evidence if the fork is unknown.
 void MirrorCursor::check_fork(Offset fork) {
   const Offset from = is_adopted_ ? std::max(fork, low_) : fork.value >= 0 ? fork : log_.end + -1;
-  window_ = {from, std::min(log_.end, source_end_)};
+  window_ = {from, std::min(log_.end, source_.end)};
   if (from < low_ || from >= window_.limit) return on_own_records(from);
   probe_ = Probe::fork;
   go(Step::compare, from);
@@ -99,30 +98,33 @@ void MirrorCursor::on_other_records(Offset from) {
 
 void MirrorCursor::check_end() {
   if (log_.end == Offset(0)) return begin_at_source_start();
-  if (source_start_ > log_.end) {
+  if (source_.start > log_.end) {
     if (log_.is_purged) return begin_at_source_start();
     if (!allows_differences_)
       return halt(Step::stopped,
                   fmt::format("The source deleted offsets {} to {} before they were copied.",
-                              log_.end.value, source_start_.value - 1));
+                              log_.end.value, source_.start.value - 1));
     // The missing records may have had tombstones or transaction markers.
     if (log_.is_compacted || log_.has_open_transactions) return go(Step::truncate, Offset(0));
     return begin_at_source_start();
   }
-  if (source_end_ < log_.end)
+  if (source_.end < log_.end)
     return on_difference(
-        source_end_, Step::detached,
+        source_.end, Step::detached,
         fmt::format("The source's log ends at offset {}, but the mirror's ends at {}. The source "
                     "has lost records, as after an unclean leader election.",
-                    source_end_.value, log_.end.value));
+                    source_.end.value, log_.end.value));
+  // A tiered log may have its last records only in remote storage.
+  if (low_ >= log_.end && is_epoch_in_doubt() && guard_on("L17 uploaded"))
+    low_ = std::max(log_.first, source_.start);
   look_back(Probe::last_record, log_.end, 1);
 }
 
 void MirrorCursor::begin_at_source_start() {
   source_epoch_ = LeaderEpoch();
   on_accepted();
-  const bool has_no_batch = source_start_ == source_end_ && source_start_ > log_.end;
-  go(has_no_batch ? Step::fill : Step::copy, source_start_);
+  const bool has_no_batch = source_.start == source_.end && source_.start > log_.end;
+  go(has_no_batch ? Step::fill : Step::copy, source_.start);
 }
 
 void MirrorCursor::look_back(Probe probe, Offset limit, int64_t width) {
@@ -158,33 +160,42 @@ void MirrorCursor::on_compared(const Comparison& comparison) {
 }
 
 bool MirrorCursor::is_epoch_refuted() const {
-  const bool has_overlap = source_start_ < log_.end;
+  const bool has_overlap = source_.start < log_.end;
   return guard_on("L17 epoch") && (rejection_ == Rejection::diverging ||
                                    (rejection_ == Rejection::unknown_epoch && has_overlap));
 }
 
+// An earlier leader may have copied records of a newer epoch than it has reported. The source can
+// then reject that epoch although the logs agree, or accept it although they differ.
+bool MirrorCursor::is_epoch_in_doubt() const {
+  const bool is_known = source_epoch_.value >= 0 && source_epoch_end_ == log_.end;
+  if (is_epoch_refuted()) return !is_known && rejection_ == Rejection::diverging;
+  // Only an election can truncate the source's log.
+  const bool has_same_leader =
+      source_.leader_epoch.value >= 0 && (source_.leader_epoch == source_epoch_ ||
+                                          checked_ == std::pair(log_.end, source_.leader_epoch));
+  return !has_same_leader && !(is_known && source_.checks_epochs);
+}
+
 void MirrorCursor::on_end_checked() {
   const bool is_equal = window_.common_end == log_.end;
-  // An earlier leader may have copied records of a newer epoch than it has reported. The source can
-  // then reject that epoch although the logs agree, or accept it although they differ.
-  const bool is_epoch_in_doubt =
-      (is_epoch_inherited_ || source_epoch_.value < 0) &&
-      (is_epoch_refuted() ? rejection_ == Rejection::diverging : searched_end_ != log_.end);
-  if (!is_equal && is_epoch_in_doubt && log_.is_compacted && probe_ == Probe::last_record &&
-      low_ < log_.end && guard_on("L17 successors"))
+  if (!is_equal && is_epoch_in_doubt() && probe_ == Probe::last_record && low_ < log_.end &&
+      guard_on("L17 successors"))
     return search_successors();
   if (!is_equal && is_epoch_refuted()) return on_other_records(log_.end + -1);
   continue_at_end();
 }
 
 void MirrorCursor::continue_at_end() {
-  const bool is_equal = window_.common_end == log_.end, has_overlap = source_start_ < log_.end;
+  const bool is_equal = window_.common_end == log_.end, has_overlap = source_.start < log_.end;
   if (log_.lacks_start && allows_differences_) return go(Step::truncate, Offset(0));
   // The source would reject the same epoch again.
   if (rejection_ != Rejection::none && (is_equal || !has_overlap || is_epoch_refuted()))
     source_epoch_ = LeaderEpoch();
   else if (is_equal)
     source_epoch_ = window_.common_epoch;
+  if (is_equal) source_epoch_end_ = log_.end;
+  checked_ = {log_.end, source_.leader_epoch};
   awaits_acceptance_ = !is_equal && source_epoch_.value >= 0;
   if (!awaits_acceptance_) rejection_ = Rejection::none;
   go(Step::copy, log_.end);
@@ -199,14 +210,11 @@ void MirrorCursor::search_successors() {
   const Offset shared_end = std::max(
       low_, std::min(window_.common_end, is_epoch_refuted() ? rejected_epoch_end_ : log_.end));
   // If a later tombstone has expired in one log, only an earlier value in the other log shows that.
-  Offset from = log_.is_outdated || log_.compacted_end > shared_end ? low_ : shared_end;
-  // The records that a stored epoch may not cover are the last ones.
-  if (!is_epoch_refuted())
-    from = std::max(from, log_.end + -static_cast<int64_t>(SuccessorSearch::kKeysMax));
+  const Offset from = log_.is_outdated || log_.compacted_end > shared_end ? low_ : shared_end;
   probe_ = Probe::successors;
   successors_ = std::make_shared<SuccessorSearch>(
-      SuccessorSearch::Bounds{low_, shared_end, log_.end, source_end_});
-  window_ = {low_, source_end_, shared_end};
+      SuccessorSearch::Bounds{low_, shared_end, log_.end, source_.end});
+  window_ = {low_, source_.end, shared_end};
   go(Step::compare, from);
 }
 
@@ -223,12 +231,7 @@ void MirrorCursor::end_successor_search(SuccessorSearch::Verdict verdict) {
   using Verdict = SuccessorSearch::Verdict;
   successors_.reset();
   successor_reads_ = 0;
-  if (verdict == Verdict::explained || (verdict == Verdict::undecided && !is_epoch_refuted())) {
-    searched_end_ = log_.end;
-    continue_at_end();
-    if (may_append()) verdict_ = verdict;
-    return;
-  }
+  if (verdict == Verdict::explained) return continue_at_end();
   // The successor may have been a tombstone that has expired.
   if (log_.is_outdated && !is_epoch_refuted()) return stop_for_purge();
   const Offset from = std::max(low_, window_.common_end);
@@ -236,19 +239,23 @@ void MirrorCursor::end_successor_search(SuccessorSearch::Verdict verdict) {
       from, Step::stopped,
       fmt::format("The source may have other records than the mirror from offset {} on, as after "
                   "an unclean leader election, or a tombstone has expired before it was copied. "
-                  "The records that compaction has left do not show that the logs agree.",
-                  from.value));
+                  "{}",
+                  from.value,
+                  verdict == Verdict::different
+                      ? "The records that compaction has left do not show that the logs agree."
+                      : "The logs may also agree, but compaction has removed too much of them for "
+                        "a comparison."));
 }
 
 void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reason) {
   if (!allows_differences_) return halt(otherwise, std::move(reason));
-  look_back(Probe::search, std::min({limit, source_end_, log_.end}), 1);
+  look_back(Probe::search, std::min({limit, source_.end, log_.end}), 1);
 }
 
 void MirrorCursor::end_search() {
   // The records of a tiered log before its fork may be only in remote storage.
-  if (fork_ && !is_adopted_ && source_start_ <= *fork_ &&
-      *fork_ <= std::min(log_.start, source_end_))
+  if (fork_ && !is_adopted_ && source_.start <= *fork_ &&
+      *fork_ <= std::min(log_.start, source_.end))
     window_.common_end = std::max(window_.common_end, *fork_);
   const Offset common = std::max(window_.common_end, Offset(0));
   differs_from_ = common > Offset(0) || (is_adopted_ && fork_) ? common : window_.limit;
@@ -258,7 +265,7 @@ void MirrorCursor::end_search() {
 }
 
 void MirrorCursor::on_accepted() {
-  is_epoch_inherited_ = false;
+  if (step_ == Step::copy) source_epoch_end_ = offset_;
   awaits_acceptance_ = false;
   rejection_ = Rejection::none;
 }
@@ -266,6 +273,7 @@ void MirrorCursor::on_accepted() {
 void MirrorCursor::on_appended(Offset end, LeaderEpoch source_epoch) {
   const CheckedEvent event(*this);
   source_epoch_ = source_epoch;
+  source_epoch_end_ = end;
   if (step_ == Step::copy || step_ == Step::fill) go(Step::copy, end);
 }
 
@@ -297,9 +305,9 @@ void MirrorCursor::check_invariants() const {
       break;
     case Step::compare:
       // Both logs have the offset, except that successors may be only in the source.
-      QUOKKA_CHECK_LE(std::max(log_.start, source_start_).value, offset_.value);
+      QUOKKA_CHECK_LE(std::max(log_.first, source_.start).value, offset_.value);
       if (probe_ != Probe::successors)
-        QUOKKA_CHECK_LT(offset_.value, std::min(log_.end, source_end_).value);
+        QUOKKA_CHECK_LT(offset_.value, std::min(log_.end, source_.end).value);
       QUOKKA_CHECK(window_.from <= offset_ && offset_ < window_.limit,
                    "the comparison has left its window");
       break;

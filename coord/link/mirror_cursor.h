@@ -41,18 +41,28 @@ class MirrorCursor {
     Offset first{0};           // the log start offset, which may be in remote storage
     bool lacks_start = false;  // The source has older records, which have not expired.
   };
+  struct SourceLog {
+    Offset start, end;
+    LeaderEpoch leader_epoch{};  // the current one, or -1 if the source reports none
+    bool checks_epochs = true;   // It has Fetch 12.
+  };
   struct History {
     // From this offset on, a log that was writable may have records of its own. It is -1 if the
     // place of the promotion is forgotten.
     std::optional<Offset> fork{};
     bool is_adopted = false;
-    LeaderEpoch
-        source_epoch{};  // An earlier leader has reported it, maybe before its last appends.
+    // An earlier leader has reported these, maybe before its last appends.
+    LeaderEpoch source_epoch{};
+    Offset source_epoch_end{};
   };
 
   explicit MirrorCursor(const History& history)
-      : fork_(history.fork), is_adopted_(history.is_adopted), source_epoch_(history.source_epoch) {}
+      : fork_(history.fork),
+        is_adopted_(history.is_adopted),
+        source_epoch_(history.source_epoch),
+        source_epoch_end_(history.source_epoch_end) {}
 
+  // It begins below the local segments only if they have no record that the source has too.
   ComparedRange range() const;
   // For `compare`: unless it is null, it reads the records instead of compare_records(), and
   // on_compared() gets the offset that it returns as `next`.
@@ -64,6 +74,8 @@ class MirrorCursor {
   Offset offset() const { return offset_; }
   // The source's leader epoch of the last copied batch, for the Fetch request. It may be -1.
   LeaderEpoch source_epoch() const { return source_epoch_; }
+  // The log end offset to which source_epoch() is known to apply, or -1.
+  Offset source_epoch_end() const { return source_epoch_end_; }
   const std::string& reason() const { return reason_; }  // for `detached` and `stopped`
 
   // For `truncate`: the offset from which the source may have other records, or -1 if the log is
@@ -73,11 +85,8 @@ class MirrorCursor {
   void allow_differences(bool is_allowed);
   // It has no effect on a stopped cursor.
   void check_again();
-  void on_bounds(const LocalLog& log, Offset source_start, Offset source_end);
+  void on_bounds(const LocalLog& log, const SourceLog& source);
   void on_compared(const Comparison& comparison);
-  // Call it after on_compared(), to log why the mirror continues after a SuccessorSearch.
-  // It returns nullopt if no search has let the mirror continue since the previous call.
-  std::optional<SuccessorSearch::Verdict> take_verdict() { return std::exchange(verdict_, {}); }
   // The source has responded to a fetch without an error.
   void on_accepted();
   void on_appended(Offset end, LeaderEpoch source_epoch);
@@ -101,6 +110,7 @@ class MirrorCursor {
   void on_other_records(Offset from);
   void on_end_checked();
   bool is_epoch_refuted() const;
+  bool is_epoch_in_doubt() const;
   void search_successors();
   void on_successors_read(Offset next);
   void end_successor_search(SuccessorSearch::Verdict verdict);
@@ -119,18 +129,18 @@ class MirrorCursor {
   Step step_ = Step::ask_bounds;
   Offset offset_;
   LeaderEpoch source_epoch_;
-  bool is_epoch_inherited_ = true;  // It is from History, and the source has not accepted it yet.
+  Offset source_epoch_end_;
   Rejection rejection_ = Rejection::none;
   Offset rejected_epoch_end_;
   int32_t successor_reads_ = 0;  // They count across the restarts of a search.
-  Offset searched_end_;          // the log end offset when a search last let the mirror continue
-  std::optional<SuccessorSearch::Verdict> verdict_;
+  // The log end offset and the source's leader epoch with which the last check has passed.
+  std::pair<Offset, LeaderEpoch> checked_;
   std::string reason_;
   Offset differs_from_;
 
   // These belong to the current check.
   LocalLog log_{};
-  Offset source_start_, source_end_;
+  SourceLog source_{};
   Probe probe_ = Probe::last_record;
   struct Window {
     Offset from, limit;

@@ -1,6 +1,7 @@
 // Drives MirrorCursor with two logs in memory.
 #include "coord/link/mirror_cursor.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -22,6 +23,7 @@ namespace quokka::links::mirror_cursor_test {
 namespace {
 
 using Step = MirrorCursor::Step;
+using ::testing::HasSubstr;
 using Batch = std::vector<uint8_t>;
 const MirrorCursor::History kNoHistory;
 
@@ -81,6 +83,9 @@ struct ModelLog {
 
   std::vector<Batch> batches;
   Offset start{0}, end{0}, compacted_end{0};
+  Offset local_start{0};  // The batches below it are only in remote storage.
+  LeaderEpoch leader_epoch{9};
+  bool checks_epochs = true;
   bool is_compacted = false, is_outdated = false, is_purged = false;
 };
 
@@ -95,10 +100,10 @@ void compare_once(MirrorCursor& cursor, const ModelLog& local, const ModelLog& s
 int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source,
           const ModelLog* later = nullptr) {
   const ModelLog& read = later != nullptr ? *later : source;
-  cursor.on_bounds(
-      {local.start, local.end, local.is_compacted, false, local.is_outdated, local.compacted_end,
-       local.is_purged, local.start, local.start == local.end && local.start > source.start},
-      source.start, source.end);
+  cursor.on_bounds({std::max(local.start, local.local_start), local.end, local.is_compacted, false,
+                    local.is_outdated, local.compacted_end, local.is_purged, local.start,
+                    local.start == local.end && local.start > source.start},
+                   {source.start, source.end, source.leader_epoch, source.checks_epochs});
   int probes = 0;
   for (; cursor.step() == Step::compare && probes < 100; ++probes) {
     EXPECT_GE(cursor.offset(), std::max(local.start, source.start));
@@ -165,7 +170,7 @@ TEST(MirrorCursor, L17ADivergingEpochDecidesIfCompactionHasRemovedTheBatch) {
   ModelLog source = ModelLog().add(7, 1).add(5, 2);
   source.batches.erase(source.batches.begin() + 7);
   for (const bool is_diverging : {true, false}) {
-    MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
+    MirrorCursor cursor({.source_epoch = LeaderEpoch(3), .source_epoch_end = local.end});
     // A source that does not know the epoch responds with OFFSET_OUT_OF_RANGE.
     for (int rejections = is_diverging ? 1 : 2; rejections > 0; --rejections) {
       check(cursor, local, source);
@@ -346,30 +351,86 @@ TEST(MirrorCursor, L17AMarkerMayExpireOnlyWithItsRecords) {
             Step::stopped);
 }
 
-TEST(MirrorCursor, TheEpochDecidesAloneIfTheSearchDoesNotEnd) {
+TEST(MirrorCursor, L17ASearchThatDoesNotEndStopsTheMirror) {
   for (const bool is_rejected : {true, false}) {
     for (const bool has_errors : {true, false}) {
       MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
       const ModelLog local = table("abc");
       ModelLog source = table("ab.x");
       if (is_rejected) cursor.on_rejected(Offset(2));
-      cursor.on_bounds({local.start, local.end, true}, source.start, source.end);
-      for (int reads = 0; reads < 2000 && cursor.step() == Step::compare; ++reads) {
+      cursor.on_bounds({local.start, local.end, true}, {source.start, source.end});
+      for (int reads = 0; reads < 20'000 && cursor.step() == Step::compare; ++reads) {
         if (has_errors && cursor.successor_search()) {
           cursor.check_again();
-          cursor.on_bounds({local.start, local.end, true}, source.start, source.end);
+          cursor.on_bounds({local.start, local.end, true}, {source.start, source.end});
         }
+        if (cursor.offset() > local.end) source.delete_below(cursor.offset().value);
         ModelLog read = source;
         read.end = source.add_keys("x").end;
         compare_once(cursor, local, read);
       }
-      EXPECT_EQ(cursor.step(), is_rejected ? Step::stopped : Step::copy);
-      EXPECT_FALSE(cursor.is_proven());
-      EXPECT_EQ(cursor.take_verdict(),
-                is_rejected ? std::nullopt : std::optional(SuccessorSearch::Verdict::undecided));
-      EXPECT_FALSE(cursor.take_verdict());
+      EXPECT_EQ(cursor.step(), Step::stopped);
+      EXPECT_THAT(cursor.reason(), HasSubstr("may also agree"));
     }
   }
+}
+
+// Returns the step after one check.
+Step step_of(const MirrorCursor::History& history, const ModelLog& local, const ModelLog& source) {
+  const InvariantChecks invariants;
+  MirrorCursor cursor(history);
+  check(cursor, local, source);
+  return cursor.step();
+}
+
+const MirrorCursor::History kStale{.source_epoch = LeaderEpoch(3)};
+
+TEST(MirrorCursor, L17ATruncationIsFoundFarBeforeTheEnd) {
+  const std::string gap(SuccessorSearch::kKeysMax + 1, '.');
+  EXPECT_EQ(step_of(kStale, table("abc" + gap + "d"), table("ab." + gap + ".d")), Step::stopped);
+}
+
+TEST(MirrorCursor, L17TheEpochDecidesAloneOnlyIfItIsKnownToBeTheLastOne) {
+  // Records without keys cannot be compared by key.
+  const ModelLog local = table("ab").add(1, 1);
+  ModelLog source = table("ab.x");
+  const auto ending_at = [](int64_t end, int32_t epoch = 3) {
+    return MirrorCursor::History{.source_epoch = LeaderEpoch(epoch),
+                                 .source_epoch_end = Offset(end)};
+  };
+  EXPECT_EQ(step_of(kStale, local, source), Step::stopped);
+  EXPECT_EQ(step_of(ending_at(3), local, source), Step::copy);
+  EXPECT_EQ(step_of(ending_at(2), local, source), Step::stopped);
+  EXPECT_EQ(step_of(ending_at(3, -1), local, source), Step::stopped);
+  source.checks_epochs = false;
+  EXPECT_EQ(step_of(ending_at(3), local, source), Step::stopped);
+  source.leader_epoch = LeaderEpoch(3);
+  EXPECT_EQ(step_of(kStale, local, source), Step::copy) << "the source has had no election";
+  source.leader_epoch = LeaderEpoch();
+  EXPECT_EQ(step_of(kNoHistory, local, source), Step::stopped) << "the source reports no epochs";
+}
+
+TEST(MirrorCursor, L17AnElectionAfterASearchNeedsAnotherOne) {
+  MirrorCursor cursor(kNoHistory);
+  check(cursor, table("abc"), table("ab.c"));
+  ASSERT_EQ(cursor.step(), Step::copy);
+  ModelLog truncated = table("ab.x");
+  truncated.leader_epoch = LeaderEpoch(10);
+  cursor.check_again();
+  check(cursor, table("abc"), truncated);
+  EXPECT_EQ(cursor.step(), Step::stopped);
+}
+
+TEST(MirrorCursor, L17ATieredLogIsComparedInRemoteStorageIfItsEpochMayBeStale) {
+  ModelLog local = ModelLog().add(8, 1);
+  local.local_start = local.end;
+  const ModelLog equal = ModelLog().add(9, 1), truncated = ModelLog().add(5, 1).add(4, 2);
+  EXPECT_EQ(step_of(kStale, local, equal), Step::copy);
+  EXPECT_EQ(step_of(kStale, local, truncated), Step::stopped);
+  EXPECT_EQ(outcome(local, truncated, true), at(Step::truncate, 5));
+  MirrorCursor cursor({.source_epoch = LeaderEpoch(7), .source_epoch_end = local.end});
+  EXPECT_EQ(check(cursor, local, equal), 0) << "a known epoch needs no download";
+  EXPECT_EQ(cursor.step(), Step::copy);
 }
 
 TEST(MirrorCursor, L17AnEpochThatTheSourceOnceAcceptedIsNotStale) {
@@ -402,8 +463,9 @@ TEST(MirrorCursor, ALogThatLacksTheSourcesOldestRecordsIsCopiedAgainOnlyOnReques
   for (const bool is_allowed : {false, true}) {
     MirrorCursor cursor(kNoHistory);
     cursor.allow_differences(is_allowed);
-    cursor.on_bounds({.start = Offset(5), .end = Offset(5), .lacks_start = true}, Offset(0),
-                     Offset(9));
+    cursor.on_bounds(
+        {.start = Offset(5), .end = Offset(5), .first = Offset(5), .lacks_start = true},
+        {Offset(0), Offset(9)});
     EXPECT_EQ(at(cursor.step(), cursor.offset().value),
               is_allowed ? at(Step::truncate, 0) : at(Step::copy, 5));
   }

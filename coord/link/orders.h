@@ -123,6 +123,8 @@ struct PartitionProgress {
   bool lacks_start = false;  // The source has older records, which have not expired.
   bool is_outdated = false;  // see MirrorCursor::LocalLog
   int32_t last_epoch = -1;   // of the last batch
+  // The log end offset to which `source_epoch` applies. It is -1 unless it is worth storing.
+  int64_t source_epoch_end = -1;
 
   // A lag of 0 means nothing while the source is silent, or the logs may differ.
   void hide_unproven_lag() {

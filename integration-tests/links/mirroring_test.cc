@@ -405,13 +405,6 @@ bool has_file_with(const std::string& directory, const std::string& text) {
   return shell(fmt::format("grep -r -q -F {} {}", text, directory)).status == 0;
 }
 
-BrokerKeys tiering_keys(const std::string& store) {
-  std::filesystem::create_directory(store);
-  return {{"remote.log.storage.system.enable", "true"},
-          {"quokka.remote.storage.url", "file://" + store},
-          {"remote.log.manager.task.interval.ms", "100"}};
-}
-
 TEST_F(MirroringTest, ATieredMirrorThatLosesItsLocalLogSkipsNoOffset) {
   Site tiered(1, tiering_keys(east->servers().directory() + "/resumed-store"));
   east->create_topic("resumed", 1, {{"segment.bytes", "1024"}});

@@ -25,6 +25,25 @@ void await_stop(const Site& site, const std::string& reason) {
   });
 }
 
+links::Link stored_link(Site& site) {
+  return links::decode_link("orders", site.znodes().text(links::link_path("orders")).value())
+      .value();
+}
+
+// A crash leaves an older epoch, or none, if it comes before the controller's next poll.
+void store_source_epoch(Site& site, int32_t epoch) {
+  links::Link link = stored_link(site);
+  link.mirrors.at("orders").source_epochs = {epoch};
+  link.mirrors.at("orders").source_epoch_ends.clear();
+  site.znodes().write(links::link_path("orders"), links::encode_link(link, false).value());
+}
+
+bool stores_source_epoch_end(Site& site, int64_t end) {
+  return eventually_slowly(kWaitMs, [&] {
+    return stored_link(site).mirrors.at("orders").source_epoch_ends == std::vector{end};
+  });
+}
+
 TEST(LinkOutageTest, L2NewLeadersOnBothSidesGoOnAndKeepTheLogStart) {
   Site east(2), west(2);
   east.create_topic("orders");
@@ -209,11 +228,7 @@ TEST(LinkOutageTest, CompactionAndAStaleSourceEpochDoNotStopAnEqualMirror) {
   ASSERT_EQ(write(east, "orders", {"overwritten"}), 1);
   west.link_from(east, "orders");
   ASSERT_EQ(west.servers().stop_broker(1), 0);
-  // A crash leaves this epoch if it comes before the controller's next poll.
-  const std::string path = links::link_path("orders");
-  links::Link link = links::decode_link("orders", west.znodes().text(path).value()).value();
-  link.mirrors.at("orders").source_epochs = {stale_epoch};
-  west.znodes().write(path, links::encode_link(link, false).value());
+  store_source_epoch(west, stale_epoch);
 
   write_numbered(east, "orders", std::string(600, 'x'), 3);
   ASSERT_TRUE(
@@ -222,6 +237,56 @@ TEST(LinkOutageTest, CompactionAndAStaleSourceEpochDoNotStopAnEqualMirror) {
   ASSERT_TRUE(reaches(west, "orders", {0, 5}));
   EXPECT_EQ(consume(west, "orders").back(), consume(east, "orders").back());
   west.run("link promote --name orders --execute");
+}
+
+TEST(LinkOutageTest, CompactionDuringAPauseNeedsNoComparisonByKey) {
+  Site east(1, {{"log.cleaner.backoff.ms", "100"}}), west;
+  east.create_topic("orders", 1,
+                    {{"cleanup.policy", "compact"},
+                     {"segment.bytes", "1024"},
+                     {"min.cleanable.dirty.ratio", "0.01"}});
+  write(east, "orders", {"kept", "kept"});
+  write(east, "orders", {"overwritten"});
+  west.link_from(east, "orders");
+  west.run("link pause --name orders --execute --wait");
+  ASSERT_TRUE(stores_source_epoch_end(west, 2));
+
+  east.restart_broker(1);
+  write_numbered(east, "orders", std::string(600, 'x'), 3);
+  ASSERT_TRUE(
+      eventually_slowly(kWaitMs, [&] { return consume(east, "orders").at(1) != "1:overwritten"; }));
+  west.restart_broker(1);
+  west.run("link resume --name orders --execute --wait --timeout 60");
+  ASSERT_TRUE(reaches(west, "orders", {0, 5}));
+  EXPECT_THAT(west.logs(), testing::Not(HasSubstr("has compacted the last records")));
+}
+
+TEST(LinkOutageTest, TieringDoesNotHideThatTheSourceWasTruncated) {
+  Site east, west(1, tiering_keys(east.servers().directory() + "/store"));
+  east.create_topic("orders");
+  write(east, "orders", {.value = "kept"});
+  const std::string directory = east.servers().data_directory(1), backup = directory + "-backup";
+  ASSERT_EQ(east.servers().stop_broker(1), 0);
+  std::filesystem::copy(directory, backup, std::filesystem::copy_options::recursive);
+  east.start_broker(1);
+  write_numbered(east, "orders", "lost", 2);
+  west.link_from(east, "orders");
+  west.run(
+      "kafka-configs --alter --topic orders "
+      "--add-config remote.storage.enable=true,local.retention.ms=100");
+  ASSERT_TRUE(stores_source_epoch_end(west, 3)) << "This happens once the local log is empty.";
+  for (Site* site : {&west, &east}) ASSERT_EQ(site->servers().stop_broker(1), 0);
+  store_source_epoch(west, -1);
+
+  std::filesystem::remove_all(directory);
+  std::filesystem::rename(backup, directory);
+  east.start_broker(1);
+  write_numbered(east, "orders", "new", 3);
+  west.start_broker(1);
+  await_stop(west, "other records than the mirror");
+  west.run(kAccept);
+  ASSERT_TRUE(reaches(west, "orders", {0, 4}));
+  EXPECT_THAT(consume(west, "orders"), ElementsAre("0:kept", "1:new0", "2:new1", "3:new2"));
 }
 
 TEST(LinkOutageTest, TransactionsGoOnAfterAFailoverFromAFrozenSourceWithOneBrokerDown) {

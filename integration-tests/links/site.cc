@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <chrono>
+#include <filesystem>
 #include <stdexcept>
 #include <utility>
 
@@ -171,6 +172,13 @@ links::LinksReport report_in(const std::string& output) {
       links::parse_links_report(output.substr(begin, output.find('\n', begin) - begin));
   if (!report) throw std::runtime_error(report.error().message + "\n" + output);
   return *std::move(report);
+}
+
+BrokerKeys tiering_keys(const std::string& store) {
+  std::filesystem::create_directory(store);
+  return {{"remote.log.storage.system.enable", "true"},
+          {"quokka.remote.storage.url", "file://" + store},
+          {"remote.log.manager.task.interval.ms", "100"}};
 }
 
 }  // namespace quokka::link_tests

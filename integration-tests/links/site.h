@@ -70,4 +70,7 @@ links::MirrorReport mirror_in(const links::LinkReport& link, const std::string& 
 // Parses the output of a command with --json.
 links::LinksReport report_in(const std::string& output);
 
+// Creates the directory `store`, and returns the keys that make it the remote storage.
+BrokerKeys tiering_keys(const std::string& store);
+
 }  // namespace quokka::link_tests

@@ -65,7 +65,7 @@ INCLUDES = {
     "broker/remote": BROKER_REPLICA + ["broker/recovery", "broker/subsystem", "broker/replica", "broker/peers", "broker/fetch", "broker/quota"],
     "broker/failover": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/control"],
     "broker/balance": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/quota"],
-    "broker/link": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/group", "broker/topics", "broker/security"],
+    "broker/link": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/fetch", "broker/group", "broker/topics", "broker/security"],
     "broker/insight": BROKER_REPLICA + ["broker/subsystem", "broker/replica", "broker/peers", "broker/journal", "broker/cleaner", "broker/quota"],
     "broker/queues/diagnosis": QUEUE_DELIVERY + ["broker/journal", "broker/insight", "broker/queues/delivery"],
     "broker/group/diagnosis": BROKER_REPLICA + ["broker/subsystem", "broker/group", "broker/insight", "broker/queues/diagnosis"],
