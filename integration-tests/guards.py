@@ -356,6 +356,7 @@ UNIT = [
     ("M6", "broker/link", "MirrorLogTest.M6*"),
     ("M7", "broker/link", "MirrorLogTest.M7*"),
     ("L17 epoch", "coord/link", "*.L17*"),
+    ("L17 expired", "coord/link", "*.L17*"),
     ("L17 records", "coord/link", "*.L17*"),
     ("L17 successors", "coord/link", "*.L17*"),
     ("L17 uploaded", "coord/link", "*.L17*"),

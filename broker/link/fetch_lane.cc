@@ -68,9 +68,7 @@ void FetchLane::credit(MirroredPartition& partition) const {
 
 std::string FetchLane::why_overdue() const {
   const MonoTime now = scope_.loop().now();
-  if (is_throttled_ && now - verified_at_ > kOverdueAfter)
-    return "The source throttles the link. Raise the consumer_byte_rate quota of its user or "
-           "client id there.";
+  if (is_throttled_ && now - verified_at_ > kOverdueAfter) return kThrottledProblem;
   const bool is_overdue = is_in_flight_ && version_ >= 0 && now - sent_at_ > kOverdueAfter;
   return is_overdue ? "Its leader in the source does not respond." : "";
 }

@@ -24,6 +24,11 @@ bool is_uploaded(const MirroredPartition& partition, Offset offset) {
   return facts.log_start <= offset && offset < facts.local_start;
 }
 
+// True if the log should begin with the source's first record that has not expired.
+bool follows_start(const MirroredPartition& partition, const LogConfig& config) {
+  return partition.follows_deletions && (!config.cleanup_delete || config.retention_bytes < 0);
+}
+
 MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const MirrorFacts& facts,
                                     MonoTime now) {
   const LogConfig& config = *facts.config;
@@ -101,11 +106,11 @@ Async<ListedOffsets> MirrorChecker::ask_retained(const Items& items, const Liste
     const MirrorFacts facts = facts_of(*item.partition->log.replica());
     const LogConfig& config = *facts.config;
     if (!starts.at(source) || facts.log_start <= *starts.at(source) ||
-        !item.partition->follows_deletions)
+        (!follows_start(*item.partition, config) && facts.log_start < facts.log_end))
       continue;
-    if (!config.cleanup_delete || (config.retention_ms < 0 && config.retention_bytes < 0))
+    if (!config.cleanup_delete || config.retention_ms < 0)
       retained.emplace(source, starts.at(source));
-    else if (config.retention_bytes < 0)
+    else
       by_retention[config.retention_ms][source] = item.route.leader.epoch;
   }
   for (const auto& each : by_retention) {
@@ -143,7 +148,10 @@ Async<NoResult> MirrorChecker::ask_bounds(Items items) {
       const auto kept = retained.find(partition.source);
       const bool has_failed = kept != retained.end() && !kept->second;
       if (has_failed && partition.is_on_trial) return partition.fail(kept->second.error(), now);
-      const bool is_known = kept != retained.end() && !has_failed;
+      const bool is_listed = kept != retained.end() && !has_failed;
+      const bool is_known = is_listed && follows_start(partition, *facts.config);
+      if (is_listed && !is_known && log.first == log.end && *kept->second < log.first)
+        log.lacked_start = *kept->second;
       const bool lacks =
           is_known ? *kept->second < log.first : partition.is_on_trial && *start < log.first;
       log.lacks_start = lacks && (partition.may_copy_again || partition.is_on_trial);
@@ -223,11 +231,13 @@ Async<NoResult> MirrorChecker::compare(Items items, Items& waiting) {
   for (const Item& item : items) {
     const TopicPartition& source = item.partition->source;
     const auto* found = fetched[source];
-    // A consumer's quota yields a response without partitions. An error would restart a search for
-    // successors, so that a long one would never end.
-    if (found == nullptr && response->message.throttle_time_ms > 0 &&
-        item.partition->cursor.successor_search()) {
-      finish(item, {});
+    // A consumer's quota yields a response without partitions. A restart of the comparison would
+    // spend the quota on the same reads again, and might never get further.
+    if (found == nullptr && response->message.throttle_time_ms > 0) {
+      finish(item, {}, [&] {
+        item.partition->on_problem({ErrorCode::THROTTLING_QUOTA_EXCEEDED, kThrottledProblem},
+                                   scope_.loop().now());
+      });
       continue;
     }
     ErrorCode code = found == nullptr ? ErrorCode::THROTTLING_QUOTA_EXCEEDED : found->error_code;

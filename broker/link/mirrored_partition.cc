@@ -68,6 +68,10 @@ void MirroredPartition::fail(const Error& error, MonoTime now) {
   restart();
   route.reset();
   retry_at = now + backoff_.next_delay();
+  on_problem(error, now);
+}
+
+void MirroredPartition::on_problem(const Error& error, MonoTime now) {
   if (!problem_) failing_since_ = now;
   const bool is_lasting = now - failing_since_ > kTransientFor;
   // A source that falls silent does not disprove that it has lost the records.
@@ -142,8 +146,8 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   // Each new value rewrites the link's znode. It is reported only while the log does not grow, and
   // a later leader may be unable to compare the last record.
   const bool is_lasting = problem_ && now - failing_since_ > kTransientFor;
-  const bool is_only_remote = facts.log_start < facts.log_end && facts.local_start == facts.log_end;
-  if (is_only_remote || (facts.config->cleanup_compact && (!is_wanted || is_lasting)))
+  const bool has_no_local_record = facts.log_end > Offset(0) && facts.local_start == facts.log_end;
+  if (has_no_local_record || (facts.config->cleanup_compact && (!is_wanted || is_lasting)))
     told.source_epoch_end = cursor.source_epoch_end().value;
   told.has_checked_followers = facts.has_checked_followers;
   told.is_under_min_isr = facts.is_under_min_isr;

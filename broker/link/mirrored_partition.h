@@ -32,6 +32,8 @@ struct MirroredPartition {
   void restart();
   // The same after a backoff, and with new metadata of the source.
   void fail(const Error& error, MonoTime now);
+  // The partition shows as stalled unless on_progress() follows soon. Its check goes on.
+  void on_problem(const Error& error, MonoTime now);
   void on_progress();
   // Records the source's offsets, as ListOffsets or Fetch has reported them.
   void on_source_offsets(Offset start, Offset end, MonoTime now);

@@ -16,6 +16,9 @@
 namespace quokka::links {
 
 inline constexpr int16_t kFetchWithEpochsVersion = 12, kFetchWithIdsVersion = 13;
+inline constexpr const char* kThrottledProblem =
+    "The source throttles the link. Raise the consumer_byte_rate quota of its user or client id "
+    "there.";
 // It is that of a default Java consumer.
 inline constexpr Duration kFetchTimeout = Duration::seconds(30);
 

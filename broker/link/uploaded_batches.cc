@@ -31,7 +31,7 @@ class UploadedBatchesRequester final : public FetchRequester {
   void on_failed(ErrorCode error) override {
     done_(Error{ErrorCode::KAFKA_STORAGE_ERROR,
                 fmt::format("Its last records must be compared with the source's, but cannot be "
-                            "read from remote storage ({}). `quokka explain` says why.",
+                            "read from remote storage ({}). Check the object store.",
                             name(error))});
   }
 

@@ -114,6 +114,13 @@ void MirrorCursor::check_end() {
         fmt::format("The source's log ends at offset {}, but the mirror's ends at {}. The source "
                     "has lost records, as after an unclean leader election.",
                     source_.end.value, log_.end.value));
+  // Retention has left nothing to compare, so only the age of the source's records is evidence.
+  if (log_.lacked_start.value >= 0 && is_epoch_in_doubt() && guard_on("L17 expired"))
+    return on_difference(
+        log_.lacked_start, Step::stopped,
+        fmt::format("The mirror is empty, but the source's offsets {} to {} have not expired. They "
+                    "may be new records, as after an unclean leader election.",
+                    log_.lacked_start.value, log_.end.value - 1));
   // A tiered log may have its last records only in remote storage.
   if (low_ >= log_.end && is_epoch_in_doubt() && guard_on("L17 uploaded"))
     low_ = std::max(log_.first, source_.start);
@@ -249,6 +256,8 @@ void MirrorCursor::end_successor_search(SuccessorSearch::Verdict verdict) {
 
 void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reason) {
   if (!allows_differences_) return halt(otherwise, std::move(reason));
+  // Without a common record, the whole log would be set aside.
+  if (!fork_) low_ = std::max(log_.first, source_.start);
   look_back(Probe::search, std::min({limit, source_.end, log_.end}), 1);
 }
 

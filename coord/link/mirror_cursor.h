@@ -40,6 +40,8 @@ class MirrorCursor {
     bool is_purged = false;
     Offset first{0};           // the log start offset, which may be in remote storage
     bool lacks_start = false;  // The source has older records, which have not expired.
+    // For an empty log that does not get `lacks_start`: the first such record, or -1.
+    Offset lacked_start{};
   };
   struct SourceLog {
     Offset start, end;
@@ -62,7 +64,7 @@ class MirrorCursor {
         source_epoch_(history.source_epoch),
         source_epoch_end_(history.source_epoch_end) {}
 
-  // It begins below the local segments only if they have no record that the source has too.
+  // It may begin in remote storage, if the local segments have no record that the source has too.
   ComparedRange range() const;
   // For `compare`: unless it is null, it reads the records instead of compare_records(), and
   // on_compared() gets the offset that it returns as `next`.

@@ -433,6 +433,39 @@ TEST(MirrorCursor, L17ATieredLogIsComparedInRemoteStorageIfItsEpochMayBeStale) {
   EXPECT_EQ(cursor.step(), Step::copy);
 }
 
+TEST(MirrorCursor, ATieredLogKeepsTheCommonRecordsThatAreOnlyInRemoteStorage) {
+  const InvariantChecks invariants;
+  ModelLog local = ModelLog().add(8, 1);
+  for (const int64_t local_start : {7, 8}) {
+    local.local_start = Offset(local_start);
+    for (const int new_records : {0, 4}) {
+      MirrorCursor cursor({.source_epoch = LeaderEpoch(7), .source_epoch_end = local.end});
+      cursor.allow_differences(true);
+      cursor.on_rejected(Offset(5));
+      check(cursor, local, ModelLog().add(5, 1).add(new_records, 2).delete_below(2));
+      EXPECT_EQ(at(cursor.step(), cursor.offset().value), at(Step::truncate, 5));
+    }
+  }
+}
+
+TEST(MirrorCursor, L17AnEmptyLogNeedsAKnownEpochIfTheSourcesRecordsHaveNotExpired) {
+  const InvariantChecks invariants;
+  const auto check_empty = [](MirrorCursor& cursor, Offset lacked_start) {
+    const Offset end(15);
+    cursor.on_bounds({.start = end, .end = end, .first = end, .lacked_start = lacked_start},
+                     {Offset(0), Offset(18), LeaderEpoch(9)});
+    return cursor.step();
+  };
+  MirrorCursor expired(kStale), stale(kStale);
+  MirrorCursor known({.source_epoch = LeaderEpoch(3), .source_epoch_end = Offset(15)});
+  EXPECT_EQ(check_empty(expired, Offset()), Step::copy);
+  EXPECT_EQ(check_empty(known, Offset(10)), Step::copy);
+  EXPECT_EQ(check_empty(stale, Offset(10)), Step::stopped);
+  stale.allow_differences(true);
+  EXPECT_EQ(check_empty(stale, Offset(10)), Step::truncate);
+  EXPECT_EQ(stale.differs_from(), Offset(10));
+}
+
 TEST(MirrorCursor, L17AnEpochThatTheSourceOnceAcceptedIsNotStale) {
   MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
   check(cursor, table("abc"), table("ab.c"));

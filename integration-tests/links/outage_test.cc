@@ -4,6 +4,7 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 
 #include "coord/link/link_znode.h"
 #include "integration-tests/clients/transactional_client.h"
@@ -261,8 +262,9 @@ TEST(LinkOutageTest, CompactionDuringAPauseNeedsNoComparisonByKey) {
   EXPECT_THAT(west.logs(), testing::Not(HasSubstr("has compacted the last records")));
 }
 
-TEST(LinkOutageTest, TieringDoesNotHideThatTheSourceWasTruncated) {
-  Site east, west(1, tiering_keys(east.servers().directory() + "/store"));
+// The source loses offsets 1 and 2 and writes three new records, while the destination is down and
+// has stored no epoch. `hide_last_record` runs before that.
+void truncate_source_unseen(Site& east, Site& west, const std::function<void()>& hide_last_record) {
   east.create_topic("orders");
   write(east, "orders", {.value = "kept"});
   const std::string directory = east.servers().data_directory(1), backup = directory + "-backup";
@@ -271,10 +273,7 @@ TEST(LinkOutageTest, TieringDoesNotHideThatTheSourceWasTruncated) {
   east.start_broker(1);
   write_numbered(east, "orders", "lost", 2);
   west.link_from(east, "orders");
-  west.run(
-      "kafka-configs --alter --topic orders "
-      "--add-config remote.storage.enable=true,local.retention.ms=100");
-  ASSERT_TRUE(stores_source_epoch_end(west, 3)) << "This happens once the local log is empty.";
+  hide_last_record();
   for (Site* site : {&west, &east}) ASSERT_EQ(site->servers().stop_broker(1), 0);
   store_source_epoch(west, -1);
 
@@ -283,10 +282,36 @@ TEST(LinkOutageTest, TieringDoesNotHideThatTheSourceWasTruncated) {
   east.start_broker(1);
   write_numbered(east, "orders", "new", 3);
   west.start_broker(1);
-  await_stop(west, "other records than the mirror");
+}
+
+void expect_repair(Site& west, const std::string& reason) {
+  await_stop(west, reason);
   west.run(kAccept);
   ASSERT_TRUE(reaches(west, "orders", {0, 4}));
   EXPECT_THAT(consume(west, "orders"), ElementsAre("0:kept", "1:new0", "2:new1", "3:new2"));
+}
+
+TEST(LinkOutageTest, TieringDoesNotHideThatTheSourceWasTruncated) {
+  Site east, west(1, tiering_keys(east.servers().directory() + "/store"));
+  truncate_source_unseen(east, west, [&] {
+    west.run(
+        "kafka-configs --alter --topic orders "
+        "--add-config remote.storage.enable=true,local.retention.ms=100");
+    EXPECT_TRUE(stores_source_epoch_end(west, 3)) << "This happens once the local log is empty.";
+  });
+  expect_repair(west, "other records than the mirror");
+}
+
+TEST(LinkOutageTest, RetentionDoesNotHideThatTheSourceWasTruncated) {
+  Site east,
+      west(1, {{"log.retention.check.interval.ms", "100"}, {"log.initial.task.delay.ms", "0"}});
+  truncate_source_unseen(east, west, [&] {
+    west.run("link alter --name orders --follow-deletions false --execute");
+    west.run("kafka-configs --alter --topic orders --add-config retention.ms=100");
+    EXPECT_TRUE(reaches(west, "orders", {3, 3}));
+    west.run("kafka-configs --alter --topic orders --add-config retention.ms=86400000");
+  });
+  expect_repair(west, "The mirror is empty");
 }
 
 TEST(LinkOutageTest, TransactionsGoOnAfterAFailoverFromAFrozenSourceWithOneBrokerDown) {

@@ -126,6 +126,18 @@ TEST_F(LinkVendorsTest, AThrottledResponseProvesNothingAndDelaysTheNextFetch) {
   west->await_state("quota", "quota", "mirroring");
 }
 
+TEST_F(LinkVendorsTest, AThrottledResponseDoesNotRestartAComparison) {
+  west->run(prepare("compared", {}));
+  west->run("link pause --name compared --execute --wait");
+  proxy->imitate({.throttle_ms = 100});
+  west->run("link resume --name compared --execute");
+  const links::MirrorReport mirror = west->await_state("compared", "compared", "stalled");
+  EXPECT_THAT(mirror.problem, HasSubstr("throttles the link"));
+  EXPECT_LE(proxy->request_count(ApiKey::LIST_OFFSETS), 4) << "Each check sends two.";
+  proxy->imitate({});
+  west->await_state("compared", "compared", "mirroring");
+}
+
 TEST_F(LinkVendorsTest, ManyGroupsShareARequestIfTheSourceAllowsIt) {
   constexpr int kGroups = 500;
   const auto group = [](int number) { return fmt::format("many-{}", number); };
