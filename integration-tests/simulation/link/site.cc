@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/group/group_records.h"
+#include "broker/link/mirror_log.h"
 #include "broker/replica/replica_table.h"
 #include "coord/link/link_znode.h"
 #include "coord/znodes/paths.h"
@@ -170,7 +171,7 @@ void Site::read_feeds() {
   if (!earlier.empty()) state_.relinked_at = now;
 }
 
-void Site::read_log(const BrokerMachine& broker, const Partition& replica) {
+void Site::read_log(const BrokerMachine& broker, Partition& replica) {
   const Partition::State found = replica.state();
   if (!found.is_leader) return;
   const MonoTime now = ports_.agenda.now();
@@ -183,7 +184,10 @@ void Site::read_log(const BrokerMachine& broker, const Partition& replica) {
     log.rewritten_at = now;
   }
   if (found.leader_epoch < log.epoch) return;
-  const bool is_new = found.leader_epoch != log.epoch || broker.life() != log.life;
+  // The records are read again after compaction, because no mirror can compare a removed one.
+  const Offset compacted_end = links::facts_of(replica).compacted_end;
+  const bool is_new = found.leader_epoch != log.epoch || broker.life() != log.life ||
+                      compacted_end != log.compacted_end;
   if (!is_new && found.high_watermark <= log.end && found.log_start == log.start) return;
   const Offset from = is_new && !has_commits ? found.log_start : std::max(log.end, found.log_start);
   if (found.log_end < log.end) log.rewritten_at = now;
@@ -191,6 +195,7 @@ void Site::read_log(const BrokerMachine& broker, const Partition& replica) {
   log.epoch = found.leader_epoch;
   log.life = broker.life();
   log.start = found.log_start;
+  log.compacted_end = compacted_end;
   // The high watermark of a new leader may be behind the committed records.
   log.end = std::max(found.high_watermark, std::min(log.end, found.log_end));
   while (!log.records.empty() && log.records.begin()->first < log.start)

@@ -32,7 +32,7 @@ struct SiteLog {
   bool supersedes(const std::string& key, Offset offset) const;
 
   std::map<Offset, Record> records;
-  Offset start{0}, end{0};
+  Offset start{0}, end{0}, compacted_end{0};
   MonoTime rewritten_at{};  // when it was first seen, or has last been truncated
   TopicId topic_id;
   int leader = 0;
@@ -101,7 +101,7 @@ class Site {
 
   void read_zookeeper();
   void read_feeds();
-  void read_log(const BrokerMachine& broker, const Partition& replica);
+  void read_log(const BrokerMachine& broker, Partition& replica);
   void read_commit(const RecordView& record);
 
   const SitePorts& ports_;
