@@ -150,8 +150,12 @@ Async<NoResult> MirrorChecker::ask_bounds(Items items) {
       if (has_failed && partition.is_on_trial) return partition.fail(kept->second.error(), now);
       const bool is_listed = kept != retained.end() && !has_failed;
       const bool is_known = is_listed && follows_start(partition, *facts.config);
-      if (is_listed && !is_known && log.first == log.end && *kept->second < log.first)
-        log.lacked_start = *kept->second;
+      if (kept != retained.end() && !follows_start(partition, *facts.config) &&
+          log.first == log.end) {
+        const Offset unexpired = has_failed ? *start : *kept->second;
+        if (unexpired < log.first) log.lacked_start = unexpired;
+        log.is_expiry_unknown = has_failed;
+      }
       const bool lacks =
           is_known ? *kept->second < log.first : partition.is_on_trial && *start < log.first;
       log.lacks_start = lacks && (partition.may_copy_again || partition.is_on_trial);

@@ -147,7 +147,7 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   // a later leader may be unable to compare the last record.
   const bool is_lasting = problem_ && now - failing_since_ > kTransientFor;
   const bool has_no_local_record = facts.log_end > Offset(0) && facts.local_start == facts.log_end;
-  if (has_no_local_record || (facts.config->cleanup_compact && (!is_wanted || is_lasting)))
+  if (has_no_local_record || !is_wanted || (facts.config->cleanup_compact && is_lasting))
     told.source_epoch_end = cursor.source_epoch_end().value;
   told.has_checked_followers = facts.has_checked_followers;
   told.is_under_min_isr = facts.is_under_min_isr;

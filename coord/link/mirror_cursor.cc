@@ -96,6 +96,18 @@ void MirrorCursor::on_other_records(Offset from) {
                   from.value));
 }
 
+// Retention has left nothing to compare, so only the age of the source's records is evidence.
+void MirrorCursor::on_lacked_records() {
+  on_difference(
+      log_.lacked_start, log_.is_expiry_unknown ? Step::detached : Step::stopped,
+      fmt::format("The mirror is empty, but the source's offsets {} to {} {}. They may be new "
+                  "records, as after an unclean leader election.",
+                  log_.lacked_start.value, log_.end.value - 1,
+                  log_.is_expiry_unknown
+                      ? "have an unknown age, because its ListOffsets by timestamp has failed"
+                      : "have not expired"));
+}
+
 void MirrorCursor::check_end() {
   if (log_.end == Offset(0)) return begin_at_source_start();
   if (source_.start > log_.end) {
@@ -114,13 +126,8 @@ void MirrorCursor::check_end() {
         fmt::format("The source's log ends at offset {}, but the mirror's ends at {}. The source "
                     "has lost records, as after an unclean leader election.",
                     source_.end.value, log_.end.value));
-  // Retention has left nothing to compare, so only the age of the source's records is evidence.
   if (log_.lacked_start.value >= 0 && is_epoch_in_doubt() && guard_on("L17 expired"))
-    return on_difference(
-        log_.lacked_start, Step::stopped,
-        fmt::format("The mirror is empty, but the source's offsets {} to {} have not expired. They "
-                    "may be new records, as after an unclean leader election.",
-                    log_.lacked_start.value, log_.end.value - 1));
+    return on_lacked_records();
   // A tiered log may have its last records only in remote storage.
   if (low_ >= log_.end && is_epoch_in_doubt() && guard_on("L17 uploaded"))
     low_ = std::max(log_.first, source_.start);

@@ -42,6 +42,7 @@ class MirrorCursor {
     bool lacks_start = false;  // The source has older records, which have not expired.
     // For an empty log that does not get `lacks_start`: the first such record, or -1.
     Offset lacked_start{};
+    bool is_expiry_unknown = false;  // The lookup has failed, so that is the source's log start.
   };
   struct SourceLog {
     Offset start, end;
@@ -110,6 +111,7 @@ class MirrorCursor {
   void check_fork(Offset fork);
   void on_own_records(Offset from);
   void on_other_records(Offset from);
+  void on_lacked_records();
   void on_end_checked();
   bool is_epoch_refuted() const;
   bool is_epoch_in_doubt() const;

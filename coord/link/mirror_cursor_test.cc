@@ -466,6 +466,22 @@ TEST(MirrorCursor, L17AnEmptyLogNeedsAKnownEpochIfTheSourcesRecordsHaveNotExpire
   EXPECT_EQ(stale.differs_from(), Offset(10));
 }
 
+TEST(MirrorCursor, L17AnEmptyLogWaitsUntilItKnowsTheAgeOfTheSourcesRecords) {
+  const InvariantChecks invariants;
+  const Offset end(15);
+  const MirrorCursor::SourceLog source{Offset(0), Offset(18), LeaderEpoch(9)};
+  const MirrorCursor::LocalLog empty{.start = end, .end = end, .first = end};
+  MirrorCursor::LocalLog unanswered = empty;
+  unanswered.lacked_start = source.start;
+  unanswered.is_expiry_unknown = true;
+  MirrorCursor cursor(kStale);
+  cursor.on_bounds(unanswered, source);
+  EXPECT_EQ(cursor.step(), Step::detached);
+  cursor.check_again();
+  cursor.on_bounds(empty, source);
+  EXPECT_EQ(cursor.step(), Step::copy);
+}
+
 TEST(MirrorCursor, L17AnEpochThatTheSourceOnceAcceptedIsNotStale) {
   MirrorCursor cursor({.source_epoch = LeaderEpoch(3)});
   check(cursor, table("abc"), table("ab.c"));

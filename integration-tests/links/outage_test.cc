@@ -262,6 +262,15 @@ TEST(LinkOutageTest, CompactionDuringAPauseNeedsNoComparisonByKey) {
   EXPECT_THAT(west.logs(), testing::Not(HasSubstr("has compacted the last records")));
 }
 
+TEST(LinkOutageTest, APauseStoresWhereTheSourceEpochEnds) {
+  Site east, west;
+  east.create_topic("orders");
+  write_numbered(east, "orders", "v", 2);
+  west.link_from(east, "orders");
+  west.run("link pause --name orders --execute --wait");
+  EXPECT_TRUE(stores_source_epoch_end(west, 2)) << "Retention may empty the log during an outage.";
+}
+
 // The source loses offsets 1 and 2 and writes three new records, while the destination is down and
 // has stored no epoch. `hide_last_record` runs before that.
 void truncate_source_unseen(Site& east, Site& west, const std::function<void()>& hide_last_record) {

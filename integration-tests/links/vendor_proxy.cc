@@ -12,6 +12,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/headers.h"
+#include "protocol/messages/list_offsets.h"
 #include "protocol/records/batch_builder.h"
 #include "protocol/wire/reader.h"
 #include "protocol/wire/writer.h"
@@ -94,6 +95,15 @@ std::string with_quirks(DescribeConfigsResponse response, int16_t version,
   return wire_text(response, version);
 }
 
+std::string with_quirks(ListOffsetsResponse response, int16_t version, const VendorQuirks& quirks) {
+  for (auto& topic : response.topics)
+    for (auto& each : topic.partitions)
+      // A lookup of the log's start or end returns an offset without a timestamp.
+      if (quirks.fails_timestamp_lookups && (each.timestamp >= 0 || each.offset.value < 0))
+        each.error_code = ErrorCode::UNSUPPORTED_FOR_MESSAGE_FORMAT;
+  return wire_text(response, version);
+}
+
 template <class Response>
 void rewrite(std::string& frame, int16_t version, const VendorQuirks& quirks) {
   const ApiEntry& api = *api_entry(static_cast<int16_t>(Response::kApiKey));
@@ -166,6 +176,7 @@ bool VendorProxy::forward_request(const Connection& connection) {
     ++counts_[key];
     if (version > version_max_of(quirks_, key)) return false;
     if (key == ApiKey::FETCH) rewrite<FetchResponse>(frame, version, quirks_);
+    if (key == ApiKey::LIST_OFFSETS) rewrite<ListOffsetsResponse>(frame, version, quirks_);
     if (key == ApiKey::API_VERSIONS) rewrite<ApiVersionsResponse>(frame, version, quirks_);
     if (key == ApiKey::DESCRIBE_CONFIGS) rewrite<DescribeConfigsResponse>(frame, version, quirks_);
   }

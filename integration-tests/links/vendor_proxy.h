@@ -20,6 +20,7 @@ struct VendorQuirks {
   int32_t throttle_ms = 0;
   // Fetch returns the records of each partition as one batch, except those with the value "hidden".
   bool encodes_again = false;
+  bool fails_timestamp_lookups = false;  // in ListOffsets
 };
 
 class VendorProxy {

@@ -138,6 +138,23 @@ TEST_F(LinkVendorsTest, AThrottledResponseDoesNotRestartAComparison) {
   west->await_state("compared", "compared", "mirroring");
 }
 
+TEST_F(LinkVendorsTest, AnEmptyMirrorWithoutEpochsWaitsForTheAgeOfTheSourcesRecords) {
+  Site north(1, {{"log.retention.check.interval.ms", "100"}, {"log.initial.task.delay.ms", "0"}});
+  const std::map<ApiKey, int16_t> without_epochs{{ApiKey::METADATA, 5}, {ApiKey::FETCH, 6}};
+  north.run(prepare("expired", {without_epochs}) + " --follow-deletions false");
+  north.run("link pause --name expired --execute --wait");
+  north.run("kafka-configs --alter --topic expired --add-config retention.ms=100");
+  ASSERT_TRUE(reaches(north, "expired", {2, 2}));
+
+  proxy->imitate({.versions_max = without_epochs, .fails_timestamp_lookups = true});
+  north.run("link resume --name expired --execute");
+  north.await("expired", "a failed lookup", [](const links::LinkReport& link) {
+    return mirror_in(link, "expired").problem.find("unknown age") != std::string::npos;
+  });
+  proxy->imitate({without_epochs});
+  north.await_state("expired", "expired", "mirroring");
+}
+
 TEST_F(LinkVendorsTest, ManyGroupsShareARequestIfTheSourceAllowsIt) {
   constexpr int kGroups = 500;
   const auto group = [](int number) { return fmt::format("many-{}", number); };
