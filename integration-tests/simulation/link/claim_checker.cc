@@ -63,6 +63,11 @@ void ClaimChecker::check_has_records_of(const Claim& claim, const Place& origin)
     const SiteLog* found = find_log(*claim.mirror.site, claim.mirror.topic, partition.partition);
     const SiteLog& ours = found == nullptr ? none : *found;
     if (theirs.start > Offset(0)) ++ports_.tally["checked: purged logs"];
+    for (const auto& [offset, seen_at] : theirs.compacted)
+      if (seen_at <= claim.moment && offset >= ours.end)
+        return violated(claim, "Complete",
+                        fmt::format("it ends before the compacted offset {} of {} in {}",
+                                    offset.value, partition.str(), origin.site->name()));
     for (const auto& [offset, record] : theirs.records) {
       if (record.seen_at > claim.moment) continue;
       ++checked;

@@ -218,7 +218,11 @@ void Site::read_log(const BrokerMachine& broker, Partition& replica) {
       kept->second.seen_at = record.seen_at;
     else if (kept != log.records.end() || !log.supersedes(record.key, offset))
       log.rewritten_at = now;
+    else
+      log.compacted[offset] = record.seen_at;
   }
+  if (log.rewritten_at == now) log.compacted.clear();
+  log.compacted.erase(log.compacted.begin(), log.compacted.lower_bound(log.start));
   ports_.trace(fmt::format("  {} has {} from {} to {} in epoch {}", name_, replica.name().str(),
                            log.start.value, log.end.value, log.epoch.value));
 }

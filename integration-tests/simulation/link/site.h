@@ -32,6 +32,7 @@ struct SiteLog {
   bool supersedes(const std::string& key, Offset offset) const;
 
   std::map<Offset, Record> records;
+  std::map<Offset, MonoTime> compacted;  // when each record that compaction has removed was seen
   Offset start{0}, end{0}, compacted_end{0};
   MonoTime rewritten_at{};  // when it was first seen, or has last been truncated
   TopicId topic_id;
