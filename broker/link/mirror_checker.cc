@@ -46,6 +46,13 @@ MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const Mi
           facts.log_start};
 }
 
+Error unknown_expiry(const Error& lookup) {
+  return {lookup.code,
+          "The mirror is empty, and waits for ListOffsets by timestamp to show whether the "
+          "source's earlier records have expired. " +
+              lookup.message};
+}
+
 }  // namespace
 
 void MirrorChecker::add(const MirroredPartitionPtr& partition) {
@@ -174,6 +181,8 @@ Async<NoResult> MirrorChecker::ask_bounds(Items items) {
       partition.on_source_offsets(*start, *end, asked_at);
       partition.cursor.on_bounds(
           log, {*start, *end, item.route.leader.epoch, *fetch_version >= kFetchWithEpochsVersion});
+      if (has_failed && partition.cursor.step() == MirrorCursor::Step::ask_bounds)
+        partition.fail(unknown_expiry(kept->second.error()), now);
     });
   }
   co_return {};

@@ -98,14 +98,12 @@ void MirrorCursor::on_other_records(Offset from) {
 
 // Retention has left nothing to compare, so only the age of the source's records is evidence.
 void MirrorCursor::on_lacked_records() {
+  if (log_.is_expiry_unknown && !allows_differences_) return go(Step::ask_bounds, log_.end);
   on_difference(
-      log_.lacked_start, log_.is_expiry_unknown ? Step::detached : Step::stopped,
-      fmt::format("The mirror is empty, but the source's offsets {} to {} {}. They may be new "
-                  "records, as after an unclean leader election.",
-                  log_.lacked_start.value, log_.end.value - 1,
-                  log_.is_expiry_unknown
-                      ? "have an unknown age, because its ListOffsets by timestamp has failed"
-                      : "have not expired"));
+      log_.lacked_start, Step::stopped,
+      fmt::format("The mirror is empty, but the source's offsets {} to {} have not expired. They "
+                  "may be new records, as after an unclean leader election.",
+                  log_.lacked_start.value, log_.end.value - 1));
 }
 
 void MirrorCursor::check_end() {

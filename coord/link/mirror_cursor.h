@@ -88,6 +88,7 @@ class MirrorCursor {
   void allow_differences(bool is_allowed);
   // It has no effect on a stopped cursor.
   void check_again();
+  // The step remains `ask_bounds` if the decision needs the lookup of `is_expiry_unknown`.
   void on_bounds(const LocalLog& log, const SourceLog& source);
   void on_compared(const Comparison& comparison);
   // The source has responded to a fetch without an error.

@@ -476,8 +476,7 @@ TEST(MirrorCursor, L17AnEmptyLogWaitsUntilItKnowsTheAgeOfTheSourcesRecords) {
   unanswered.is_expiry_unknown = true;
   MirrorCursor cursor(kStale);
   cursor.on_bounds(unanswered, source);
-  EXPECT_EQ(cursor.step(), Step::detached);
-  cursor.check_again();
+  EXPECT_EQ(cursor.step(), Step::ask_bounds);
   cursor.on_bounds(empty, source);
   EXPECT_EQ(cursor.step(), Step::copy);
 }

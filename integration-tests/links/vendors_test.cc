@@ -148,9 +148,8 @@ TEST_F(LinkVendorsTest, AnEmptyMirrorWithoutEpochsWaitsForTheAgeOfTheSourcesReco
 
   proxy->imitate({.versions_max = without_epochs, .fails_timestamp_lookups = true});
   north.run("link resume --name expired --execute");
-  north.await("expired", "a failed lookup", [](const links::LinkReport& link) {
-    return mirror_in(link, "expired").problem.find("unknown age") != std::string::npos;
-  });
+  EXPECT_THAT(north.await_state("expired", "expired", "stalled").problem,
+              HasSubstr("waits for ListOffsets by timestamp"));
   proxy->imitate({without_epochs});
   north.await_state("expired", "expired", "mirroring");
 }
