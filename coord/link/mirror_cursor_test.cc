@@ -235,6 +235,10 @@ TEST(MirrorCursor, L17ARecordWithoutASuccessorShowsATruncation) {
   EXPECT_EQ(outcome(table("abcd"), table("ab..xd"), true), at(Step::truncate, 2));
 }
 
+TEST(MirrorCursor, L17AnotherLastRecordShowsATruncationAlthoughBothHaveSuccessors) {
+  EXPECT_EQ(outcome(table("abc"), table("abxxc"), false), at(Step::stopped));
+}
+
 TEST(MirrorCursor, L17ATombstoneMayExpireOnlyWithItsEarlierValues) {
   EXPECT_EQ(after_compaction(table("abA"), table(".b.x")), Step::copy);
   EXPECT_EQ(after_compaction(table("abA"), table("ab.x")), Step::stopped);
