@@ -359,6 +359,7 @@ UNIT = [
     ("L17 expired", "coord/link", "*.L17*"),
     ("L17 records", "coord/link", "*.L17*"),
     ("L17 successors", "coord/link", "*.L17*"),
+    ("L17 timestamp", "coord/link", "*.L17*"),
     ("L17 uploaded", "coord/link", "*.L17*"),
     ("L19", "coord/link", "*.L19*"),
     ("L20", "coord/link", "*.L20*"),

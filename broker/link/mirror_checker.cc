@@ -11,6 +11,8 @@ namespace quokka::links {
 namespace {
 
 constexpr int64_t kProbeBytesMax = 16 << 20;
+// A mirror is not incomplete for records that a broker with a faster clock may have seen expire.
+constexpr Duration kClockSkewMax = Duration::seconds(600);
 
 int32_t probe_bytes(const ComparedRange& range, int32_t misses) {
   const int64_t expected = std::min<int64_t>(range.limit - range.from, 64) * (16 << 10);
@@ -36,6 +38,7 @@ MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const Mi
   const bool is_purged = partition.follows_deletions && !partition.source_topic_id.is_zero() &&
                          !config.cleanup_compact && config.retention_ms < 0 &&
                          config.retention_bytes < 0;
+  const bool is_incomplete = partition.lacked_end.value >= 0;
   return {facts.local_start,
           facts.log_end,
           config.cleanup_compact,
@@ -43,13 +46,30 @@ MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const Mi
           partition.is_outdated(config, now),
           facts.compacted_end,
           is_purged,
-          facts.log_start};
+          facts.log_start,
+          is_incomplete,
+          is_incomplete && (partition.may_copy_again || partition.is_on_trial)};
+}
+
+// Records whether the mirror lacks unexpired records at its start. `unexpired` is null unless the
+// mirror should have them, and started later than the source.
+void check_start(MirroredPartition& partition, const MirrorFacts& facts, Offset source_start,
+                 const Result<Offset>* unexpired, MonoTime now) {
+  const bool has_failed = unexpired != nullptr && !*unexpired;
+  const bool is_known =
+      unexpired != nullptr && !has_failed && follows_start(partition, *facts.config);
+  const bool lacks = is_known ? **unexpired < facts.log_start
+                              : partition.is_on_trial && source_start < facts.log_start;
+  partition.lacked_end = lacks ? facts.log_start : Offset();
+  partition.recheck_at = has_failed ? std::optional(now + Duration::seconds(10)) : std::nullopt;
+  partition.checked_config = facts.config;
 }
 
 Error unknown_expiry(const Error& lookup) {
   return {lookup.code,
           "The mirror is empty, and waits for ListOffsets by timestamp to show whether the "
-          "source's earlier records have expired. " +
+          "source's earlier records have expired. If the source cannot respond to that, `quokka "
+          "link resume --accept-differences` copies the partition again. " +
               lookup.message};
 }
 
@@ -66,13 +86,15 @@ void MirrorChecker::add(const MirroredPartitionPtr& partition) {
 
 void MirrorChecker::begin_steps() {
   using Step = MirrorCursor::Step;
-  std::map<std::string, Items> unbounded;  // by the source broker's address
+  std::map<std::string, Items> unbounded, emptied;  // by the source broker's address
   std::map<QueueKey, Items> uncompared;
   for (Item& item : std::exchange(queued_, {})) {
     const MirroredPartition& partition = *item.partition;
     const Step step = partition.round == item.round ? partition.cursor.step() : Step::stopped;
     if (step == Step::ask_bounds)
       unbounded[item.route.address.str()].push_back(item);
+    else if (step == Step::ask_expiry)
+      emptied[item.route.address.str()].push_back(item);
     else if (step == Step::compare)
       uncompared[{item.route.address.str(), is_uploaded(partition, item.range.from)}].push_back(
           item);
@@ -86,6 +108,7 @@ void MirrorChecker::begin_steps() {
       finish(item, {});
   }
   for (auto& [broker, items] : unbounded) spawn(scope_, ask_bounds(std::move(items)));
+  for (auto& [broker, items] : emptied) spawn(scope_, ask_expiry(std::move(items)));
   for (auto& [key, items] : uncompared) {
     const auto [waiting, is_idle] = uncompared_.try_emplace(key);
     waiting->second.insert(waiting->second.end(), items.begin(), items.end());
@@ -104,30 +127,38 @@ void MirrorChecker::finish(const Item& item, const Status& status,
   place_(item.partition);
 }
 
-Async<ListedOffsets> MirrorChecker::ask_retained(const Items& items, const ListedOffsets& starts) {
-  constexpr int64_t kClockSkewMs = 600'000;
-  ListedOffsets retained;
+Async<ListedOffsets> MirrorChecker::list_unexpired(Items items, Duration margin) {
+  ListedOffsets unexpired;
   std::map<int64_t, LeaderEpochsByPartition> by_retention;
   for (const Item& item : items) {
-    const TopicPartition& source = item.partition->source;
-    const MirrorFacts facts = facts_of(*item.partition->log.replica());
-    const LogConfig& config = *facts.config;
-    if (!starts.at(source) || facts.log_start <= *starts.at(source) ||
-        (!follows_start(*item.partition, config) && facts.log_start < facts.log_end))
-      continue;
-    if (!config.cleanup_delete || config.retention_ms < 0)
-      retained.emplace(source, starts.at(source));
+    const LogConfigPtr config = item.partition->log.replica()->config();
+    if (!config->cleanup_delete || config->retention_ms < 0)
+      unexpired.emplace(item.partition->source, Offset(0));
     else
-      by_retention[config.retention_ms][source] = item.route.leader.epoch;
+      by_retention[config->retention_ms][item.partition->source] = item.route.leader.epoch;
   }
   for (const auto& each : by_retention) {
     const int64_t since_ms =
-        std::max<int64_t>(0, scope_.loop().wall_now().ms + kClockSkewMs - each.first);
+        std::max<int64_t>(0, scope_.loop().wall_now().ms + margin.to_millis() - each.first);
     ListedOffsets listed = co_await source_.list_offsets(items.front().route.address, each.second,
                                                          OffsetKind::log_start, since_ms);
-    retained.merge(listed);
+    unexpired.merge(listed);
   }
-  co_return retained;
+  co_return unexpired;
+}
+
+// A margin would let the mirror skip records that are about to expire.
+Async<NoResult> MirrorChecker::ask_expiry(Items items) {
+  const ListedOffsets listed = co_await list_unexpired(items, Duration());
+  for (const Item& item : items) {
+    MirrorCursor& cursor = item.partition->cursor;
+    const Result<Offset>& unexpired = listed.at(item.partition->source);
+    if (unexpired || cursor.allows_differences())
+      finish(item, {}, [&] { cursor.on_expiry(unexpired ? *unexpired : Offset(0)); });
+    else
+      finish(item, unknown_expiry(unexpired.error()));
+  }
+  co_return {};
 }
 
 Async<NoResult> MirrorChecker::ask_bounds(Items items) {
@@ -135,7 +166,14 @@ Async<NoResult> MirrorChecker::ask_bounds(Items items) {
   for (const Item& item : items) asked[item.partition->source] = item.route.leader.epoch;
   const HostPort broker = items.front().route.address;
   const ListedOffsets starts = co_await source_.list_offsets(broker, asked, OffsetKind::log_start);
-  const ListedOffsets retained = co_await ask_retained(items, starts);
+  Items shorter;
+  for (const Item& item : items) {
+    const MirrorFacts facts = facts_of(*item.partition->log.replica());
+    const Result<Offset>& start = starts.at(item.partition->source);
+    if (start && *start < facts.log_start && follows_start(*item.partition, *facts.config))
+      shorter.push_back(item);
+  }
+  const ListedOffsets listed = co_await list_unexpired(std::move(shorter), kClockSkewMax);
   const MonoTime asked_at = scope_.loop().now();
   ListedOffsets ends = starts;
   Result<int16_t> fetch_version = int16_t{0};
@@ -151,24 +189,12 @@ Async<NoResult> MirrorChecker::ask_bounds(Items items) {
     finish(item, status, [&] {
       const MirrorFacts facts = facts_of(*partition.log.replica());
       const MonoTime now = scope_.loop().now();
-      MirrorCursor::LocalLog log = local_log_of(partition, facts, now);
-      const auto kept = retained.find(partition.source);
-      const bool has_failed = kept != retained.end() && !kept->second;
-      if (has_failed && partition.is_on_trial) return partition.fail(kept->second.error(), now);
-      const bool is_listed = kept != retained.end() && !has_failed;
-      const bool is_known = is_listed && follows_start(partition, *facts.config);
-      if (kept != retained.end() && !follows_start(partition, *facts.config) &&
-          log.first == log.end) {
-        const Offset unexpired = has_failed ? *start : *kept->second;
-        if (unexpired < log.first) log.lacked_start = unexpired;
-        log.is_expiry_unknown = has_failed;
-      }
-      const bool lacks =
-          is_known ? *kept->second < log.first : partition.is_on_trial && *start < log.first;
-      log.lacks_start = lacks && (partition.may_copy_again || partition.is_on_trial);
-      partition.lacked_end = lacks ? log.first : Offset();
-      partition.recheck_at = has_failed ? std::optional(now + Duration::seconds(10)) : std::nullopt;
-      partition.checked_config = facts.config;
+      const auto found = listed.find(partition.source);
+      const Result<Offset>* unexpired = found == listed.end() ? nullptr : &found->second;
+      if (unexpired != nullptr && !*unexpired && partition.is_on_trial)
+        return partition.fail(unexpired->error(), now);
+      check_start(partition, facts, *start, unexpired, now);
+      const MirrorCursor::LocalLog log = local_log_of(partition, facts, now);
       partition.log_end = facts.log_end;
       if (*start > facts.log_end) partition.skipped_to = *start;
       if (facts.log_end == Offset(0))
@@ -181,8 +207,6 @@ Async<NoResult> MirrorChecker::ask_bounds(Items items) {
       partition.on_source_offsets(*start, *end, asked_at);
       partition.cursor.on_bounds(
           log, {*start, *end, item.route.leader.epoch, *fetch_version >= kFetchWithEpochsVersion});
-      if (has_failed && partition.cursor.step() == MirrorCursor::Step::ask_bounds)
-        partition.fail(unknown_expiry(kept->second.error()), now);
     });
   }
   co_return {};
@@ -295,11 +319,13 @@ Async<NoResult> MirrorChecker::compare_fetched(const Item& item, bool is_first, 
     co_return {};
   }
   const std::shared_ptr<SuccessorSearch> successors = partition.cursor.successor_search();
-  auto work = [log = partition.log, range = item.range, log_end = partition.log_end, successors,
-               source_end, bytes_max, ours = *std::move(uploaded),
+  const bool has_ours =
+      item.range.from < partition.log_end && !partition.cursor.reads_only_source();
+  auto work = [log = partition.log, range = item.range, has_ours, successors, source_end, bytes_max,
+               ours = *std::move(uploaded),
                theirs =
                    std::vector(fetched.begin(), fetched.end())]() mutable -> Result<Comparison> {
-    if (ours.empty() && range.from < log_end) {
+    if (ours.empty() && has_ours) {
       Result<std::vector<uint8_t>> local = log.read(range.from, bytes_max);
       if (!local) return Error{ErrorCode::KAFKA_STORAGE_ERROR, local.error().message};
       if (facts_of(*log.replica()).local_start > range.from)

@@ -48,9 +48,10 @@ class MirrorChecker {
 
   void begin_steps();
   Async<NoResult> ask_bounds(Items items);
-  // Returns the first offsets of the source that the mirrors' retention would keep, where a mirror
-  // starts later than the source.
-  Async<ListedOffsets> ask_retained(const Items& items, const ListedOffsets& starts);
+  Async<NoResult> ask_expiry(Items items);
+  // Returns the first offset of each source partition that its mirror's retention.ms would still
+  // keep after `margin`. That is 0 if nothing expires.
+  Async<ListedOffsets> list_unexpired(Items items, Duration margin);
   Async<NoResult> compare_all(QueueKey key);
   // If the request fails, `waiting` fails too.
   Async<NoResult> compare(Items items, Items& waiting);

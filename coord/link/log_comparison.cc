@@ -26,7 +26,7 @@ Result<Comparison> compare_records(Bytes local, Bytes source, const ComparedRang
       result.source_epoch = their->epoch;
     }
     if (here <= there) ++our;
-    if (there <= here) ++their;
+    if (there <= here) result.source_timestamp_ms = (their++)->timestamp_ms();
   }
   return result;
 }

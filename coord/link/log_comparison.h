@@ -21,6 +21,8 @@ struct Comparison {
   bool is_different = false;   // at `next`
   Offset common_end{};         // after the last record that both logs have, or -1
   LeaderEpoch source_epoch{};  // of that record
+  // The timestamp of the source's last compared record, if it has a record in the range.
+  std::optional<int64_t> source_timestamp_ms{};
 };
 
 // Each argument has the batches of one read at `range.from`, and none if its log has no more.

@@ -68,7 +68,8 @@ void MirrorCursor::check_fork(Offset fork) {
 ComparedRange MirrorCursor::range() const {
   const Offset own_from = is_adopted_ && log_.is_compacted ? log_.end + -1 : offset_;
   // The source's replicas compact independently, so a new leader there may have more records.
-  return {offset_, window_.limit, log_.is_compacted ? log_.end : log_.compacted_end,
+  const bool may_lack_any = log_.is_compacted || probe_ == Probe::timestamp;
+  return {offset_, window_.limit, may_lack_any ? log_.end : log_.compacted_end,
           probe_ == Probe::fork ? own_from : log_.end};
 }
 
@@ -96,14 +97,36 @@ void MirrorCursor::on_other_records(Offset from) {
                   from.value));
 }
 
-// Retention has left nothing to compare, so only the age of the source's records is evidence.
-void MirrorCursor::on_lacked_records() {
-  if (log_.is_expiry_unknown && !allows_differences_) return go(Step::ask_bounds, log_.end);
+// An empty log has nothing to compare. It may continue only if it would have deleted the source's
+// earlier records by now, whether they are the ones that it has copied or not.
+bool MirrorCursor::needs_expiry() const {
+  // DeleteRecords may have emptied a writable log, and the mirror reports what it lacks.
+  if (was_writable_ && log_.is_incomplete) return false;
+  return log_.first == log_.end && source_.start < log_.end && is_epoch_in_doubt();
+}
+
+void MirrorCursor::on_expiry(Offset unexpired) {
+  const CheckedEvent event(*this);
+  const Offset from = std::max(unexpired, source_.start);
+  if (from < log_.end)
+    return on_difference(
+        from, Step::stopped,
+        fmt::format("The mirror is empty, but the source's offsets {} to {} have not expired. They "
+                    "may be new records, as after an unclean leader election.",
+                    from.value, log_.end.value - 1));
+  low_ = source_.start;
+  look_back(Probe::timestamp, log_.end, 1);
+}
+
+// A lookup by timestamp passes over records that have none. They are known to have expired only if
+// a later record has a timestamp.
+void MirrorCursor::on_timestamp_read(int64_t timestamp_ms) {
+  if (timestamp_ms >= 0 || !guard_on("L17 timestamp")) return on_end_checked();
   on_difference(
-      log_.lacked_start, Step::stopped,
-      fmt::format("The mirror is empty, but the source's offsets {} to {} have not expired. They "
-                  "may be new records, as after an unclean leader election.",
-                  log_.lacked_start.value, log_.end.value - 1));
+      source_.start, Step::stopped,
+      fmt::format("The mirror is empty, and the source's last record before offset {} has no "
+                  "timestamp. It may be a new record, as after an unclean leader election.",
+                  log_.end.value));
 }
 
 void MirrorCursor::check_end() {
@@ -124,8 +147,7 @@ void MirrorCursor::check_end() {
         fmt::format("The source's log ends at offset {}, but the mirror's ends at {}. The source "
                     "has lost records, as after an unclean leader election.",
                     source_.end.value, log_.end.value));
-  if (log_.lacked_start.value >= 0 && is_epoch_in_doubt() && guard_on("L17 expired"))
-    return on_lacked_records();
+  if (needs_expiry() && guard_on("L17 expired")) return go(Step::ask_expiry, log_.end);
   // A tiered log may have its last records only in remote storage.
   if (low_ >= log_.end && is_epoch_in_doubt() && guard_on("L17 uploaded"))
     low_ = std::max(log_.first, source_.start);
@@ -153,6 +175,7 @@ void MirrorCursor::on_compared(const Comparison& comparison) {
     window_.common_end = comparison.common_end;
     window_.common_epoch = comparison.source_epoch;
   }
+  if (comparison.source_timestamp_ms) window_.source_timestamp_ms = comparison.source_timestamp_ms;
   if (!comparison.is_different && comparison.next < window_.limit) {
     // A long comparison continues here after an error.
     if (probe_ == Probe::fork) fork_ = comparison.next;
@@ -165,6 +188,8 @@ void MirrorCursor::on_compared(const Comparison& comparison) {
   }
   if (probe_ == Probe::last_record && comparison.is_different && guard_on("L17 records"))
     return on_other_records(comparison.next);
+  if (probe_ == Probe::timestamp && window_.source_timestamp_ms)
+    return on_timestamp_read(*window_.source_timestamp_ms);
   if (window_.common_end.value < 0)
     return look_back(probe_, window_.from,
                      4 * std::min<int64_t>(window_.limit - window_.from, INT64_MAX / 8));
@@ -286,6 +311,7 @@ void MirrorCursor::on_accepted() {
 
 void MirrorCursor::on_appended(Offset end, LeaderEpoch source_epoch) {
   const CheckedEvent event(*this);
+  was_writable_ = false;
   source_epoch_ = source_epoch;
   source_epoch_end_ = end;
   if (step_ == Step::copy || step_ == Step::fill) go(Step::copy, end);
@@ -316,10 +342,12 @@ void MirrorCursor::stop_for_purge() {
 void MirrorCursor::check_invariants() const {
   switch (step_) {
     case Step::ask_bounds:
+    case Step::ask_expiry:
       break;
     case Step::compare:
-      // Both logs have the offset, except that successors may be only in the source.
-      QUOKKA_CHECK_LE(std::max(log_.first, source_.start).value, offset_.value);
+      // Both logs have the offset, except that successors and timestamps are read from the source.
+      QUOKKA_CHECK_LE(source_.start.value, offset_.value);
+      if (probe_ != Probe::timestamp) QUOKKA_CHECK_LE(log_.first.value, offset_.value);
       if (probe_ != Probe::successors)
         QUOKKA_CHECK_LT(offset_.value, std::min(log_.end, source_.end).value);
       QUOKKA_CHECK(window_.from <= offset_ && offset_ < window_.limit,

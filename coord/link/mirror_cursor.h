@@ -22,6 +22,7 @@ class MirrorCursor {
  public:
   enum class Step {
     ask_bounds,  // of the source's log, for on_bounds()
+    ask_expiry,  // Find the source's first record that this log would keep, for on_expiry().
     compare,     // the records of range(), for on_compared()
     fill,        // Make the log end at offset(), where the source's empty log starts.
     copy,        // from offset(), for on_appended()
@@ -38,11 +39,11 @@ class MirrorCursor {
     Offset compacted_end{0};
     // Only DeleteRecords removes the source's records, and the mirror would follow it.
     bool is_purged = false;
-    Offset first{0};           // the log start offset, which may be in remote storage
-    bool lacks_start = false;  // The source has older records, which have not expired.
-    // For an empty log that does not get `lacks_start`: the first such record, or -1.
-    Offset lacked_start{};
-    bool is_expiry_unknown = false;  // The lookup has failed, so that is the source's log start.
+    Offset first{0};  // the log start offset, which may be in remote storage
+    // The mirror shows as incomplete, because the source has older records that have not expired.
+    bool is_incomplete = false;
+    // It is incomplete, and an adoption or an operator's command requires it to be complete.
+    bool lacks_start = false;
   };
   struct SourceLog {
     Offset start, end;
@@ -61,12 +62,15 @@ class MirrorCursor {
 
   explicit MirrorCursor(const History& history)
       : fork_(history.fork),
+        was_writable_(history.fork.has_value()),
         is_adopted_(history.is_adopted),
         source_epoch_(history.source_epoch),
         source_epoch_end_(history.source_epoch_end) {}
 
   // It may begin in remote storage, if the local segments have no record that the source has too.
   ComparedRange range() const;
+  // For `compare`: the log is empty, and range() is below its start.
+  bool reads_only_source() const { return probe_ == Probe::timestamp; }
   // For `compare`: unless it is null, it reads the records instead of compare_records(), and
   // on_compared() gets the offset that it returns as `next`.
   std::shared_ptr<SuccessorSearch> successor_search() const { return successors_; }
@@ -85,11 +89,13 @@ class MirrorCursor {
   // only copied again.
   Offset differs_from() const { return differs_from_; }
 
+  bool allows_differences() const { return allows_differences_; }
   void allow_differences(bool is_allowed);
   // It has no effect on a stopped cursor.
   void check_again();
-  // The step remains `ask_bounds` if the decision needs the lookup of `is_expiry_unknown`.
   void on_bounds(const LocalLog& log, const SourceLog& source);
+  // The source's records below `unexpired` have no timestamp that this log's retention would keep.
+  void on_expiry(Offset unexpired);
   void on_compared(const Comparison& comparison);
   // The source has responded to a fetch without an error.
   void on_accepted();
@@ -104,7 +110,7 @@ class MirrorCursor {
   void check_invariants() const;
 
  private:
-  enum class Probe { fork, last_record, successors, search };
+  enum class Probe { fork, last_record, successors, timestamp, search };
   enum class Rejection { none, out_of_range, unknown_epoch, diverging };
 
   void check_end();
@@ -112,7 +118,8 @@ class MirrorCursor {
   void check_fork(Offset fork);
   void on_own_records(Offset from);
   void on_other_records(Offset from);
-  void on_lacked_records();
+  bool needs_expiry() const;
+  void on_timestamp_read(int64_t timestamp_ms);
   void on_end_checked();
   bool is_epoch_refuted() const;
   bool is_epoch_in_doubt() const;
@@ -130,6 +137,7 @@ class MirrorCursor {
   void halt(Step step, std::string reason);
 
   std::optional<Offset> fork_;  // nullopt once the log is known to have nothing of its own
+  bool was_writable_ = false;   // It is false again after the first append.
   bool is_adopted_ = false, allows_differences_ = false, awaits_acceptance_ = false;
   Step step_ = Step::ask_bounds;
   Offset offset_;
@@ -151,6 +159,7 @@ class MirrorCursor {
     Offset from, limit;
     Offset common_end{};  // after the last record that both logs have, or -1
     LeaderEpoch common_epoch{};
+    std::optional<int64_t> source_timestamp_ms{};  // of the source's last record
   };
   Offset low_;  // Both logs have the offsets from here on.
   Window window_;

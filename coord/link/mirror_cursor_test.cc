@@ -28,8 +28,9 @@ using Batch = std::vector<uint8_t>;
 const MirrorCursor::History kNoHistory;
 
 struct ModelLog {
-  // Appends batches of `records` each. Batches with the same offset and `author` are equal.
-  ModelLog& add(int count, uint32_t author, int records = 1) {
+  // Appends batches of `records` each. Batches with the same offset and `author` are equal. The
+  // author is their timestamp.
+  ModelLog& add(int count, int64_t author, int records = 1) {
     for (int i = 0; i < count; ++i) {
       BatchBuilder builder({.base_offset = end, .leader_epoch = LeaderEpoch(7)});
       for (int record = 0; record < records; ++record) builder.add(author, {}, {});
@@ -100,9 +101,10 @@ void compare_once(MirrorCursor& cursor, const ModelLog& local, const ModelLog& s
 int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source,
           const ModelLog* later = nullptr) {
   const ModelLog& read = later != nullptr ? *later : source;
+  const bool lacks_start = local.start == local.end && local.start > source.start;
   cursor.on_bounds({std::max(local.start, local.local_start), local.end, local.is_compacted, false,
                     local.is_outdated, local.compacted_end, local.is_purged, local.start,
-                    local.start == local.end && local.start > source.start},
+                    lacks_start, lacks_start},
                    {source.start, source.end, source.leader_epoch, source.checks_epochs});
   int probes = 0;
   for (; cursor.step() == Step::compare && probes < 100; ++probes) {
@@ -452,37 +454,53 @@ TEST(MirrorCursor, ATieredLogKeepsTheCommonRecordsThatAreOnlyInRemoteStorage) {
   }
 }
 
+// The log starts and ends at offset 15.
+Step check_empty(MirrorCursor& cursor, const ModelLog& source, int64_t unexpired,
+                 bool is_incomplete = false) {
+  const Offset end(15);
+  cursor.on_bounds({.start = end, .end = end, .first = end, .is_incomplete = is_incomplete},
+                   {source.start, source.end, source.leader_epoch});
+  if (cursor.step() == Step::ask_expiry) cursor.on_expiry(Offset(unexpired));
+  while (cursor.step() == Step::compare) compare_once(cursor, {}, source);
+  return cursor.step();
+}
+
 TEST(MirrorCursor, L17AnEmptyLogNeedsAKnownEpochIfTheSourcesRecordsHaveNotExpired) {
   const InvariantChecks invariants;
-  const auto check_empty = [](MirrorCursor& cursor, Offset lacked_start) {
-    const Offset end(15);
-    cursor.on_bounds({.start = end, .end = end, .first = end, .lacked_start = lacked_start},
-                     {Offset(0), Offset(18), LeaderEpoch(9)});
-    return cursor.step();
-  };
+  const ModelLog source = ModelLog().add(18, 1);
   MirrorCursor expired(kStale), stale(kStale);
   MirrorCursor known({.source_epoch = LeaderEpoch(3), .source_epoch_end = Offset(15)});
-  EXPECT_EQ(check_empty(expired, Offset()), Step::copy);
-  EXPECT_EQ(check_empty(known, Offset(10)), Step::copy);
-  EXPECT_EQ(check_empty(stale, Offset(10)), Step::stopped);
+  EXPECT_EQ(check_empty(expired, source, 15), Step::copy);
+  EXPECT_EQ(check_empty(known, source, 10), Step::copy);
+  EXPECT_EQ(check_empty(stale, source, 14), Step::stopped);
   stale.allow_differences(true);
-  EXPECT_EQ(check_empty(stale, Offset(10)), Step::truncate);
+  EXPECT_EQ(check_empty(stale, source, 10), Step::truncate);
   EXPECT_EQ(stale.differs_from(), Offset(10));
 }
 
-TEST(MirrorCursor, L17AnEmptyLogWaitsUntilItKnowsTheAgeOfTheSourcesRecords) {
+TEST(MirrorCursor, L17RecordsWithoutTimestampsHaveExpiredOnlyIfALaterOneHas) {
   const InvariantChecks invariants;
-  const Offset end(15);
-  const MirrorCursor::SourceLog source{Offset(0), Offset(18), LeaderEpoch(9)};
-  const MirrorCursor::LocalLog empty{.start = end, .end = end, .first = end};
-  MirrorCursor::LocalLog unanswered = empty;
-  unanswered.lacked_start = source.start;
-  unanswered.is_expiry_unknown = true;
-  MirrorCursor cursor(kStale);
-  cursor.on_bounds(unanswered, source);
-  EXPECT_EQ(cursor.step(), Step::ask_bounds);
-  cursor.on_bounds(empty, source);
-  EXPECT_EQ(cursor.step(), Step::copy);
+  ModelLog undated = ModelLog().add(5, 1).add(10, -1).add(3, 1).delete_below(2);
+  MirrorCursor followed(kStale), last(kStale), compacted(kStale), gone(kStale);
+  EXPECT_EQ(check_empty(followed, ModelLog().add(14, -1).add(4, 1), 15), Step::copy);
+  EXPECT_EQ(check_empty(last, undated, 15), Step::stopped);
+  last.allow_differences(true);
+  EXPECT_EQ(check_empty(last, undated, 15), Step::truncate);
+  EXPECT_EQ(last.differs_from(), Offset(2));
+
+  undated.batches.erase(undated.batches.begin() + 4, undated.batches.begin() + 13);
+  EXPECT_EQ(check_empty(compacted, undated, 15), Step::stopped);
+  undated.batches.erase(undated.batches.begin(), undated.batches.begin() + 4);
+  EXPECT_EQ(check_empty(gone, undated, 15), Step::copy);
+}
+
+TEST(MirrorCursor, AnIncompleteEmptyLogContinuesOnlyIfItWasWritable) {
+  const ModelLog source = ModelLog().add(18, 1);
+  MirrorCursor mirrored(kNoHistory), reversed({.fork = Offset(15)}), grown({.fork = Offset(15)});
+  grown.on_appended(Offset(15), LeaderEpoch());
+  EXPECT_EQ(check_empty(grown, source, 0, true), Step::stopped);
+  EXPECT_EQ(check_empty(mirrored, source, 0, true), Step::stopped);
+  EXPECT_EQ(check_empty(reversed, source, 0, true), Step::copy);
 }
 
 TEST(MirrorCursor, L17AnEpochThatTheSourceOnceAcceptedIsNotStale) {
@@ -513,7 +531,7 @@ TEST(MirrorCursor, AnAdoptionComparesEveryRecord) {
 
 TEST(MirrorCursor, ALogThatLacksTheSourcesOldestRecordsIsCopiedAgainOnlyOnRequest) {
   for (const bool is_allowed : {false, true}) {
-    MirrorCursor cursor(kNoHistory);
+    MirrorCursor cursor({.source_epoch = LeaderEpoch(3), .source_epoch_end = Offset(5)});
     cursor.allow_differences(is_allowed);
     cursor.on_bounds(
         {.start = Offset(5), .end = Offset(5), .first = Offset(5), .lacks_start = true},

@@ -12,6 +12,8 @@
 namespace quokka::links {
 
 struct RecordPrint {
+  int64_t timestamp_ms() const { return content[0]; }
+
   Offset offset;
   LeaderEpoch epoch;
   std::array<int64_t, 5> content;

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <optional>
 
 #include "coord/link/link_znode.h"
 #include "integration-tests/clients/transactional_client.h"
@@ -271,16 +272,22 @@ TEST(LinkOutageTest, APauseStoresWhereTheSourceEpochEnds) {
   EXPECT_TRUE(stores_source_epoch_end(west, 2)) << "Retention may empty the log during an outage.";
 }
 
+struct Timestamps {
+  std::optional<int64_t> before_loss{}, after_loss{};
+};
+
 // The source loses offsets 1 and 2 and writes three new records, while the destination is down and
 // has stored no epoch. `hide_last_record` runs before that.
-void truncate_source_unseen(Site& east, Site& west, const std::function<void()>& hide_last_record) {
+void truncate_source_unseen(Site& east, Site& west, const std::function<void()>& hide_last_record,
+                            const Timestamps& timestamps = {}) {
   east.create_topic("orders");
-  write(east, "orders", {.value = "kept"});
+  write(east, "orders", {.value = "kept", .timestamp_ms = timestamps.before_loss});
   const std::string directory = east.servers().data_directory(1), backup = directory + "-backup";
   ASSERT_EQ(east.servers().stop_broker(1), 0);
   std::filesystem::copy(directory, backup, std::filesystem::copy_options::recursive);
   east.start_broker(1);
-  write_numbered(east, "orders", "lost", 2);
+  for (const char* value : {"lost0", "lost1"})
+    write(east, "orders", {.value = value, .timestamp_ms = timestamps.before_loss});
   west.link_from(east, "orders");
   hide_last_record();
   for (Site* site : {&west, &east}) ASSERT_EQ(site->servers().stop_broker(1), 0);
@@ -289,7 +296,8 @@ void truncate_source_unseen(Site& east, Site& west, const std::function<void()>&
   std::filesystem::remove_all(directory);
   std::filesystem::rename(backup, directory);
   east.start_broker(1);
-  write_numbered(east, "orders", "new", 3);
+  for (const char* value : {"new0", "new1", "new2"})
+    write(east, "orders", {.value = value, .timestamp_ms = timestamps.after_loss});
   west.start_broker(1);
 }
 
@@ -311,16 +319,39 @@ TEST(LinkOutageTest, TieringDoesNotHideThatTheSourceWasTruncated) {
   expect_repair(west, "other records than the mirror");
 }
 
-TEST(LinkOutageTest, RetentionDoesNotHideThatTheSourceWasTruncated) {
-  Site east,
-      west(1, {{"log.retention.check.interval.ms", "100"}, {"log.initial.task.delay.ms", "0"}});
-  truncate_source_unseen(east, west, [&] {
-    west.run("link alter --name orders --follow-deletions false --execute");
-    west.run("kafka-configs --alter --topic orders --add-config retention.ms=100");
-    EXPECT_TRUE(reaches(west, "orders", {3, 3}));
-    west.run("kafka-configs --alter --topic orders --add-config retention.ms=86400000");
-  });
-  expect_repair(west, "The mirror is empty");
+// The mirror's records are an hour old, and a retention of five minutes empties it. The source
+// keeps its records, because its retention never runs.
+class LinkExpiryTest : public testing::Test {
+ protected:
+  void truncate_source(bool follows_deletions, std::optional<int64_t> new_timestamp = {}) {
+    const auto expire = [&] {
+      if (!follows_deletions)
+        west.run("link alter --name orders --follow-deletions false --execute");
+      (follows_deletions ? east : west)
+          .run("kafka-configs --alter --topic orders --add-config retention.ms=300000");
+      EXPECT_TRUE(reaches(west, "orders", {3, 3}));
+    };
+    const int64_t an_hour_ago = client_of(east).wall_now().ms - 3'600'000;
+    truncate_source_unseen(east, west, expire, {an_hour_ago, new_timestamp});
+  }
+
+  Site east{1, {{"log.initial.task.delay.ms", "3600000"}}};
+  Site west{1, {{"log.retention.check.interval.ms", "100"}, {"log.initial.task.delay.ms", "0"}}};
+};
+
+TEST_F(LinkExpiryTest, TheMirrorsOwnRetentionDoesNotHideThatTheSourceWasTruncated) {
+  truncate_source(false);
+  expect_repair(west, "offsets 1 to 2 have not expired");
+}
+
+TEST_F(LinkExpiryTest, TheSourcesRetentionDoesNotHideThatItWasTruncated) {
+  truncate_source(true);
+  expect_repair(west, "offsets 1 to 2 have not expired");
+}
+
+TEST_F(LinkExpiryTest, RecordsWithoutTimestampsDoNotPassForExpired) {
+  truncate_source(false, -1);
+  await_stop(west, "has no timestamp");
 }
 
 TEST(LinkOutageTest, TransactionsGoOnAfterAFailoverFromAFrozenSourceWithOneBrokerDown) {

@@ -61,7 +61,8 @@ Result<int64_t> list_offset(BlockingClient& client, const std::string& topic, in
 Result<int64_t> send_batch(BlockingClient& client, const std::string& topic,
                            const WrittenBatch& batch) {
   BatchBuilder builder(batch.fields);
-  builder.add(client.wall_now().ms, bytes_of(batch.key), bytes_of(batch.value));
+  builder.add(batch.timestamp_ms.value_or(client.wall_now().ms), bytes_of(batch.key),
+              bytes_of(batch.value));
   const std::vector<uint8_t> bytes = builder.build();
   std::vector<ProduceRequest::TopicProduceData::PartitionProduceData> partitions(1);
   partitions[0].index = PartitionIndex(batch.partition);

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +24,7 @@ struct WrittenBatch {
   std::string key = "key";
   int32_t partition = 0;
   BatchFields fields = {};
+  std::optional<int64_t> timestamp_ms = {};  // The default is the current time.
 };
 
 // Returns the record's offset or the broker's error. It retries only until it finds the leader.
