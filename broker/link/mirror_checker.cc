@@ -11,7 +11,7 @@ namespace quokka::links {
 namespace {
 
 constexpr int64_t kProbeBytesMax = 16 << 20;
-// A mirror is not incomplete for records that a broker with a faster clock may have seen expire.
+// Records that expire within this time do not make a mirror incomplete, because clocks differ.
 constexpr Duration kClockSkewMax = Duration::seconds(600);
 
 int32_t probe_bytes(const ComparedRange& range, int32_t misses) {
@@ -38,7 +38,6 @@ MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const Mi
   const bool is_purged = partition.follows_deletions && !partition.source_topic_id.is_zero() &&
                          !config.cleanup_compact && config.retention_ms < 0 &&
                          config.retention_bytes < 0;
-  const bool is_incomplete = partition.lacked_end.value >= 0;
   return {facts.local_start,
           facts.log_end,
           config.cleanup_compact,
@@ -47,12 +46,11 @@ MirrorCursor::LocalLog local_log_of(const MirroredPartition& partition, const Mi
           facts.compacted_end,
           is_purged,
           facts.log_start,
-          is_incomplete,
-          is_incomplete && (partition.may_copy_again || partition.is_on_trial)};
+          partition.lacked_end.value >= 0 && (partition.may_copy_again || partition.is_on_trial)};
 }
 
-// Records whether the mirror lacks unexpired records at its start. `unexpired` is null unless the
-// mirror should have them, and started later than the source.
+// Records whether the mirror lacks unexpired records at its start. `unexpired` is the result of the
+// lookup, or null if none was needed. The config may have changed since that lookup.
 void check_start(MirroredPartition& partition, const MirrorFacts& facts, Offset source_start,
                  const Result<Offset>* unexpired, MonoTime now) {
   const bool has_failed = unexpired != nullptr && !*unexpired;
@@ -68,8 +66,8 @@ void check_start(MirroredPartition& partition, const MirrorFacts& facts, Offset 
 Error unknown_expiry(const Error& lookup) {
   return {lookup.code,
           "The mirror is empty, and waits for ListOffsets by timestamp to show whether the "
-          "source's earlier records have expired. If the source cannot respond to that, `quokka "
-          "link resume --accept-differences` copies the partition again. " +
+          "source's earlier records have expired. If the source does not support that request, "
+          "`quokka link resume --accept-differences` copies the partition again. " +
               lookup.message};
 }
 

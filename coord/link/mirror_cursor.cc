@@ -97,23 +97,12 @@ void MirrorCursor::on_other_records(Offset from) {
                   from.value));
 }
 
-// An empty log has nothing to compare. It may continue only if it would have deleted the source's
-// earlier records by now, whether they are the ones that it has copied or not.
-bool MirrorCursor::needs_expiry() const {
-  // DeleteRecords may have emptied a writable log, and the mirror reports what it lacks.
-  if (was_writable_ && log_.is_incomplete) return false;
-  return log_.first == log_.end && source_.start < log_.end && is_epoch_in_doubt();
-}
-
 void MirrorCursor::on_expiry(Offset unexpired) {
   const CheckedEvent event(*this);
   const Offset from = std::max(unexpired, source_.start);
   if (from < log_.end)
-    return on_difference(
-        from, Step::stopped,
-        fmt::format("The mirror is empty, but the source's offsets {} to {} have not expired. They "
-                    "may be new records, as after an unclean leader election.",
-                    from.value, log_.end.value - 1));
+    return on_unexpired_records(
+        from, fmt::format("offsets {} to {} have not expired", from.value, log_.end.value - 1));
   low_ = source_.start;
   look_back(Probe::timestamp, log_.end, 1);
 }
@@ -122,11 +111,16 @@ void MirrorCursor::on_expiry(Offset unexpired) {
 // a later record has a timestamp.
 void MirrorCursor::on_timestamp_read(int64_t timestamp_ms) {
   if (timestamp_ms >= 0 || !guard_on("L17 timestamp")) return on_end_checked();
-  on_difference(
-      source_.start, Step::stopped,
-      fmt::format("The mirror is empty, and the source's last record before offset {} has no "
-                  "timestamp. It may be a new record, as after an unclean leader election.",
-                  log_.end.value));
+  on_unexpired_records(
+      source_.start, fmt::format("last record before offset {} has no timestamp", log_.end.value));
+}
+
+// The permission of `reverse` or `revert` may arrive after the first check, so that is repeated.
+void MirrorCursor::on_unexpired_records(Offset from, std::string_view finding) {
+  on_difference(from, is_reversing_ ? Step::detached : Step::stopped,
+                fmt::format("The mirror is empty, but the source's {}. The source may have records "
+                            "that were never copied, as after an unclean leader election.",
+                            finding));
 }
 
 void MirrorCursor::check_end() {
@@ -147,7 +141,11 @@ void MirrorCursor::check_end() {
         fmt::format("The source's log ends at offset {}, but the mirror's ends at {}. The source "
                     "has lost records, as after an unclean leader election.",
                     source_.end.value, log_.end.value));
-  if (needs_expiry() && guard_on("L17 expired")) return go(Step::ask_expiry, log_.end);
+  // An empty log has nothing to compare. It may continue if it would have deleted the source's
+  // earlier records by now, whether they are the ones that it has copied or not.
+  if (log_.first == log_.end && source_.start < log_.end && is_epoch_in_doubt() &&
+      guard_on("L17 expired"))
+    return go(Step::ask_expiry, log_.end);
   // A tiered log may have its last records only in remote storage.
   if (low_ >= log_.end && is_epoch_in_doubt() && guard_on("L17 uploaded"))
     low_ = std::max(log_.first, source_.start);
@@ -155,6 +153,7 @@ void MirrorCursor::check_end() {
 }
 
 void MirrorCursor::begin_at_source_start() {
+  is_reversing_ = false;
   source_epoch_ = LeaderEpoch();
   on_accepted();
   const bool has_no_batch = source_.start == source_.end && source_.start > log_.end;
@@ -233,6 +232,7 @@ void MirrorCursor::continue_at_end() {
     source_epoch_ = window_.common_epoch;
   if (is_equal) source_epoch_end_ = log_.end;
   checked_ = {log_.end, source_.leader_epoch};
+  is_reversing_ = false;
   awaits_acceptance_ = !is_equal && source_epoch_.value >= 0;
   if (!awaits_acceptance_) rejection_ = Rejection::none;
   go(Step::copy, log_.end);
@@ -311,7 +311,6 @@ void MirrorCursor::on_accepted() {
 
 void MirrorCursor::on_appended(Offset end, LeaderEpoch source_epoch) {
   const CheckedEvent event(*this);
-  was_writable_ = false;
   source_epoch_ = source_epoch;
   source_epoch_end_ = end;
   if (step_ == Step::copy || step_ == Step::fill) go(Step::copy, end);

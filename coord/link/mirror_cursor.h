@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "coord/link/log_comparison.h"
@@ -40,9 +41,8 @@ class MirrorCursor {
     // Only DeleteRecords removes the source's records, and the mirror would follow it.
     bool is_purged = false;
     Offset first{0};  // the log start offset, which may be in remote storage
-    // The mirror shows as incomplete, because the source has older records that have not expired.
-    bool is_incomplete = false;
-    // It is incomplete, and an adoption or an operator's command requires it to be complete.
+    // The source has older records that have not expired, and an adoption or an operator's command
+    // requires the mirror to have them.
     bool lacks_start = false;
   };
   struct SourceLog {
@@ -62,7 +62,7 @@ class MirrorCursor {
 
   explicit MirrorCursor(const History& history)
       : fork_(history.fork),
-        was_writable_(history.fork.has_value()),
+        is_reversing_(history.fork && !history.is_adopted),
         is_adopted_(history.is_adopted),
         source_epoch_(history.source_epoch),
         source_epoch_end_(history.source_epoch_end) {}
@@ -118,7 +118,7 @@ class MirrorCursor {
   void check_fork(Offset fork);
   void on_own_records(Offset from);
   void on_other_records(Offset from);
-  bool needs_expiry() const;
+  void on_unexpired_records(Offset from, std::string_view finding);
   void on_timestamp_read(int64_t timestamp_ms);
   void on_end_checked();
   bool is_epoch_refuted() const;
@@ -137,7 +137,7 @@ class MirrorCursor {
   void halt(Step step, std::string reason);
 
   std::optional<Offset> fork_;  // nullopt once the log is known to have nothing of its own
-  bool was_writable_ = false;   // It is false again after the first append.
+  bool is_reversing_ = false;   // The log was writable, and has not passed a check since.
   bool is_adopted_ = false, allows_differences_ = false, awaits_acceptance_ = false;
   Step step_ = Step::ask_bounds;
   Offset offset_;

@@ -101,10 +101,9 @@ void compare_once(MirrorCursor& cursor, const ModelLog& local, const ModelLog& s
 int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source,
           const ModelLog* later = nullptr) {
   const ModelLog& read = later != nullptr ? *later : source;
-  const bool lacks_start = local.start == local.end && local.start > source.start;
   cursor.on_bounds({std::max(local.start, local.local_start), local.end, local.is_compacted, false,
                     local.is_outdated, local.compacted_end, local.is_purged, local.start,
-                    lacks_start, lacks_start},
+                    local.start == local.end && local.start > source.start},
                    {source.start, source.end, source.leader_epoch, source.checks_epochs});
   int probes = 0;
   for (; cursor.step() == Step::compare && probes < 100; ++probes) {
@@ -455,10 +454,9 @@ TEST(MirrorCursor, ATieredLogKeepsTheCommonRecordsThatAreOnlyInRemoteStorage) {
 }
 
 // The log starts and ends at offset 15.
-Step check_empty(MirrorCursor& cursor, const ModelLog& source, int64_t unexpired,
-                 bool is_incomplete = false) {
+Step check_empty(MirrorCursor& cursor, const ModelLog& source, int64_t unexpired) {
   const Offset end(15);
-  cursor.on_bounds({.start = end, .end = end, .first = end, .is_incomplete = is_incomplete},
+  cursor.on_bounds({.start = end, .end = end, .first = end},
                    {source.start, source.end, source.leader_epoch});
   if (cursor.step() == Step::ask_expiry) cursor.on_expiry(Offset(unexpired));
   while (cursor.step() == Step::compare) compare_once(cursor, {}, source);
@@ -494,13 +492,16 @@ TEST(MirrorCursor, L17RecordsWithoutTimestampsHaveExpiredOnlyIfALaterOneHas) {
   EXPECT_EQ(check_empty(gone, undated, 15), Step::copy);
 }
 
-TEST(MirrorCursor, AnIncompleteEmptyLogContinuesOnlyIfItWasWritable) {
-  const ModelLog source = ModelLog().add(18, 1);
-  MirrorCursor mirrored(kNoHistory), reversed({.fork = Offset(15)}), grown({.fork = Offset(15)});
-  grown.on_appended(Offset(15), LeaderEpoch());
-  EXPECT_EQ(check_empty(grown, source, 0, true), Step::stopped);
-  EXPECT_EQ(check_empty(mirrored, source, 0, true), Step::stopped);
-  EXPECT_EQ(check_empty(reversed, source, 0, true), Step::copy);
+TEST(MirrorCursor, AnEmptyLogThatWasWritableWaitsForThePermissionToCopyAgain) {
+  ModelLog source = ModelLog().add(18, 1);
+  MirrorCursor reversing({.fork = Offset(15)}), reversed({.fork = Offset(15)});
+  EXPECT_EQ(check_empty(reversing, source, 0), Step::detached);
+  reversing.allow_differences(true);
+  EXPECT_EQ(check_empty(reversing, source, 0), Step::truncate);
+
+  ASSERT_EQ(check_empty(reversed, source, 15), Step::copy);
+  source.leader_epoch = LeaderEpoch(10);
+  EXPECT_EQ(check_empty(reversed, source, 10), Step::stopped);
 }
 
 TEST(MirrorCursor, L17AnEpochThatTheSourceOnceAcceptedIsNotStale) {

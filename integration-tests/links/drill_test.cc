@@ -1,6 +1,8 @@
 // How an operator gets a standby back: after a drill, a round trip or the deletion of its link.
 #include <gmock/gmock.h>
 
+#include <fstream>
+
 #include "integration-tests/faults/raw_transactions.h"
 #include "integration-tests/links/site_pair.h"
 
@@ -41,6 +43,19 @@ TEST_F(LinkDrillTest, OnlyRevertBringsTheStandbyBackAndItLeavesProductionAlone) 
   east->create_topic("drill-later");
   west->await_state("drill", "drill-later", "mirroring");
   west->await_protection("drill");
+}
+
+TEST_F(LinkDrillTest, RevertCopiesAPartitionAgainThatDeleteRecordsHasEmptied) {
+  mirror_new_topic("emptied", 3);
+  west->run(executed("failover", "emptied"));
+  const std::string file = west->servers().directory() + "/offsets.json";
+  std::ofstream(file) << R"({"partitions":[{"topic":"emptied","partition":0,"offset":3}]})";
+  west->run("kafka-delete-records --offset-json-file " + file);
+  ASSERT_TRUE(reaches(*west, "emptied", {3, 3}));
+
+  west->run(executed("revert", "emptied"));
+  EXPECT_TRUE(reaches(*west, "emptied", {0, 3}));
+  west->await_protection("emptied");
 }
 
 TEST_F(LinkDrillTest, WritesToBothSidesAreReportedAndAFenceStopsThem) {
