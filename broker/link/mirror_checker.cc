@@ -11,7 +11,7 @@ namespace quokka::links {
 namespace {
 
 constexpr int64_t kProbeBytesMax = 16 << 20;
-// Records that expire within this time do not make a mirror incomplete, because clocks differ.
+// Records that expire within this time do not make a mirror incomplete. It allows for clock skew.
 constexpr Duration kClockSkewMax = Duration::seconds(600);
 
 int32_t probe_bytes(const ComparedRange& range, int32_t misses) {
@@ -145,7 +145,7 @@ Async<ListedOffsets> MirrorChecker::list_unexpired(Items items, Duration margin)
   co_return unexpired;
 }
 
-// A margin would let the mirror skip records that are about to expire.
+// It uses no margin, because that would let the mirror skip records that are about to expire.
 Async<NoResult> MirrorChecker::ask_expiry(Items items) {
   const ListedOffsets listed = co_await list_unexpired(items, Duration());
   for (const Item& item : items) {

@@ -47,6 +47,7 @@ void MirrorCursor::on_bounds(const LocalLog& log, const SourceLog& source) {
   successors_.reset();
   source_ = source;
   low_ = std::max(log.start, source.start);
+  unexpired_start_ = source.start;
   if (fork_ && log.end <= std::max(*fork_, Offset(0))) fork_.reset();
   if (is_adopted_ && fork_ && log.lacks_start && !allows_differences_)
     return halt(Step::stopped, fmt::format("The adopted topic lacks the source's offsets {} to {}.",
@@ -107,16 +108,17 @@ void MirrorCursor::on_expiry(Offset unexpired) {
   look_back(Probe::timestamp, log_.end, 1);
 }
 
-// A lookup by timestamp passes over records that have none. They are known to have expired only if
-// a later record has a timestamp.
+// A lookup by timestamp passes over records that have none. Retention may delete those together
+// with a later record that has expired, so the last record must have a timestamp.
 void MirrorCursor::on_timestamp_read(int64_t timestamp_ms) {
   if (timestamp_ms >= 0 || !guard_on("L17 timestamp")) return on_end_checked();
   on_unexpired_records(
       source_.start, fmt::format("last record before offset {} has no timestamp", log_.end.value));
 }
 
-// The permission of `reverse` or `revert` may arrive after the first check, so that is repeated.
+// The permission of `reverse` or `revert` may not have arrived yet, so their log is checked again.
 void MirrorCursor::on_unexpired_records(Offset from, std::string_view finding) {
+  unexpired_start_ = from;
   on_difference(from, is_reversing_ ? Step::detached : Step::stopped,
                 fmt::format("The mirror is empty, but the source's {}. The source may have records "
                             "that were never copied, as after an unclean leader election.",
@@ -293,11 +295,14 @@ void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reaso
 
 void MirrorCursor::end_search() {
   // The records of a tiered log before its fork may be only in remote storage.
-  if (fork_ && !is_adopted_ && source_.start <= *fork_ &&
+  if (fork_ && !is_adopted_ && source_.start <= *fork_ && log_.first < *fork_ &&
       *fork_ <= std::min(log_.start, source_.end))
     window_.common_end = std::max(window_.common_end, *fork_);
   const Offset common = std::max(window_.common_end, Offset(0));
-  differs_from_ = common > Offset(0) || (is_adopted_ && fork_) ? common : window_.limit;
+  // Without a common record, the source may also have replaced records that this log has deleted.
+  differs_from_ = common > Offset(0) || (is_adopted_ && fork_)
+                      ? common
+                      : std::min(window_.limit, unexpired_start_);
   // The permission may have ended during the search.
   go(allows_differences_ ? Step::truncate : Step::ask_bounds,
      log_.lacks_start || (log_.is_compacted && log_.is_outdated) ? Offset(0) : common);

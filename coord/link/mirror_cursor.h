@@ -161,7 +161,8 @@ class MirrorCursor {
     LeaderEpoch common_epoch{};
     std::optional<int64_t> source_timestamp_ms{};  // of the source's last record
   };
-  Offset low_;  // Both logs have the offsets from here on.
+  Offset low_;              // Both logs have the offsets from here on.
+  Offset unexpired_start_;  // The source's earlier records are deleted, or known to have expired.
   Window window_;
   std::shared_ptr<SuccessorSearch> successors_;
 };

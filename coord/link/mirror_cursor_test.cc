@@ -498,6 +498,7 @@ TEST(MirrorCursor, AnEmptyLogThatWasWritableWaitsForThePermissionToCopyAgain) {
   EXPECT_EQ(check_empty(reversing, source, 0), Step::detached);
   reversing.allow_differences(true);
   EXPECT_EQ(check_empty(reversing, source, 0), Step::truncate);
+  EXPECT_EQ(reversing.differs_from(), Offset(0));
 
   ASSERT_EQ(check_empty(reversed, source, 15), Step::copy);
   source.leader_epoch = LeaderEpoch(10);
@@ -549,9 +550,22 @@ TEST(MirrorCursor, SkipsWhatWasPurgedOnPurpose) {
 }
 
 TEST(MirrorCursor, ATieredLogIsTruncatedAtItsFork) {
-  EXPECT_EQ(outcome(ModelLog().add(5, 1).add(4, 2).delete_below(7), ModelLog().add(5, 1), true,
-                    Offset(5)),
-            at(Step::truncate, 5));
+  ModelLog local = ModelLog().add(5, 1).add(4, 2);
+  local.local_start = Offset(7);
+  EXPECT_EQ(outcome(local, ModelLog().add(5, 1), true, Offset(5)), at(Step::truncate, 5));
+}
+
+TEST(MirrorCursor, WithoutACommonRecordTheLogsMayDifferFromTheSourcesStartOn) {
+  const InvariantChecks invariants;
+  const ModelLog local = ModelLog().add(12, 1).delete_below(7);
+  const ModelLog source = ModelLog().add(3, 1).add(12, 2).delete_below(2);
+  for (const std::optional<Offset> fork : {std::optional<Offset>(), std::optional(Offset(5))}) {
+    MirrorCursor cursor({fork});
+    cursor.allow_differences(true);
+    check(cursor, local, source);
+    EXPECT_EQ(at(cursor.step(), cursor.offset().value), at(Step::truncate, 0));
+    EXPECT_EQ(cursor.differs_from(), Offset(2));
+  }
 }
 
 TEST(MirrorCursor, AnEqualLastBatchDoesNotHideRecordsBehindTheFork) {

@@ -48,6 +48,7 @@ TEST_F(LinkDrillTest, OnlyRevertBringsTheStandbyBackAndItLeavesProductionAlone) 
 TEST_F(LinkDrillTest, RevertCopiesAPartitionAgainThatDeleteRecordsHasEmptied) {
   mirror_new_topic("emptied", 3);
   west->run(executed("failover", "emptied"));
+  commit(*west, "only-west", "emptied", {3, "", 0});
   const std::string file = west->servers().directory() + "/offsets.json";
   std::ofstream(file) << R"({"partitions":[{"topic":"emptied","partition":0,"offset":3}]})";
   west->run("kafka-delete-records --offset-json-file " + file);
@@ -56,6 +57,8 @@ TEST_F(LinkDrillTest, RevertCopiesAPartitionAgainThatDeleteRecordsHasEmptied) {
   west->run(executed("revert", "emptied"));
   EXPECT_TRUE(reaches(*west, "emptied", {0, 3}));
   west->await_protection("emptied");
+  EXPECT_EQ(committed(*west, "only-west", "emptied").offset, 0)
+      << "The source may have replaced the records that the group has read.";
 }
 
 TEST_F(LinkDrillTest, WritesToBothSidesAreReportedAndAFenceStopsThem) {
