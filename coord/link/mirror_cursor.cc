@@ -47,7 +47,6 @@ void MirrorCursor::on_bounds(const LocalLog& log, const SourceLog& source) {
   successors_.reset();
   source_ = source;
   low_ = std::max(log.start, source.start);
-  unexpired_start_ = source.start;
   if (fork_ && log.end <= std::max(*fork_, Offset(0))) fork_.reset();
   if (is_adopted_ && fork_ && log.lacks_start && !allows_differences_)
     return halt(Step::stopped, fmt::format("The adopted topic lacks the source's offsets {} to {}.",
@@ -101,24 +100,29 @@ void MirrorCursor::on_other_records(Offset from) {
 void MirrorCursor::on_expiry(Offset unexpired) {
   const CheckedEvent event(*this);
   const Offset from = std::max(unexpired, source_.start);
-  if (from < log_.end)
+  if (is_placing_difference())
+    differs_from_ = std::min(differs_from_, from);
+  else if (from < log_.end)
     return on_unexpired_records(
         from, fmt::format("offsets {} to {} have not expired", from.value, log_.end.value - 1));
   low_ = source_.start;
-  look_back(Probe::timestamp, log_.end, 1);
+  look_back(Probe::timestamp, is_placing_difference() ? differs_from_ : log_.end, 1);
 }
 
 // A lookup by timestamp passes over records that have none. Retention may delete those together
 // with a later record that has expired, so the last record must have a timestamp.
 void MirrorCursor::on_timestamp_read(int64_t timestamp_ms) {
-  if (timestamp_ms >= 0 || !guard_on("L17 timestamp")) return on_end_checked();
+  if (timestamp_ms >= 0 || !guard_on("L17 timestamp")) return end_probe();
+  if (is_placing_difference()) {
+    differs_from_ = source_.start;
+    return end_probe();
+  }
   on_unexpired_records(
       source_.start, fmt::format("last record before offset {} has no timestamp", log_.end.value));
 }
 
 // The permission of `reverse` or `revert` may not have arrived yet, so their log is checked again.
 void MirrorCursor::on_unexpired_records(Offset from, std::string_view finding) {
-  unexpired_start_ = from;
   on_difference(from, is_reversing_ ? Step::detached : Step::stopped,
                 fmt::format("The mirror is empty, but the source's {}. The source may have records "
                             "that were never copied, as after an unclean leader election.",
@@ -166,7 +170,12 @@ void MirrorCursor::look_back(Probe probe, Offset limit, int64_t width) {
   probe_ = probe;
   window_ = {std::max(low_, limit + -width), limit};
   if (window_.from < limit) return go(Step::compare, window_.from);
-  probe == Probe::search ? end_search() : on_end_checked();
+  end_probe();
+}
+
+void MirrorCursor::end_probe() {
+  if (probe_ == Probe::search) return end_search();
+  is_placing_difference() ? truncate(Offset(0)) : on_end_checked();
 }
 
 void MirrorCursor::on_compared(const Comparison& comparison) {
@@ -194,7 +203,7 @@ void MirrorCursor::on_compared(const Comparison& comparison) {
   if (window_.common_end.value < 0)
     return look_back(probe_, window_.from,
                      4 * std::min<int64_t>(window_.limit - window_.from, INT64_MAX / 8));
-  probe_ == Probe::search ? end_search() : on_end_checked();
+  end_probe();
 }
 
 bool MirrorCursor::is_epoch_refuted() const {
@@ -299,10 +308,15 @@ void MirrorCursor::end_search() {
       *fork_ <= std::min(log_.start, source_.end))
     window_.common_end = std::max(window_.common_end, *fork_);
   const Offset common = std::max(window_.common_end, Offset(0));
-  // Without a common record, the source may also have replaced records that this log has deleted.
-  differs_from_ = common > Offset(0) || (is_adopted_ && fork_)
-                      ? common
-                      : std::min(window_.limit, unexpired_start_);
+  const bool is_placed = common > Offset(0) || (is_adopted_ && fork_);
+  differs_from_ = is_placed ? common : window_.limit;
+  // The source may also have replaced records that this log has deleted. Groups must read those
+  // that have not expired. An offset among the expired ones would soon be out of range.
+  if (!is_placed && source_.start < differs_from_) return go(Step::ask_expiry, differs_from_);
+  truncate(common);
+}
+
+void MirrorCursor::truncate(Offset common) {
   // The permission may have ended during the search.
   go(allows_differences_ ? Step::truncate : Step::ask_bounds,
      log_.lacks_start || (log_.is_compacted && log_.is_outdated) ? Offset(0) : common);

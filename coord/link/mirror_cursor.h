@@ -69,7 +69,7 @@ class MirrorCursor {
 
   // It may begin in remote storage, if the local segments have no record that the source has too.
   ComparedRange range() const;
-  // For `compare`: the log is empty, and range() is below its start.
+  // For `compare`: only the source's timestamps matter, and the log may lack range().
   bool reads_only_source() const { return probe_ == Probe::timestamp; }
   // For `compare`: unless it is null, it reads the records instead of compare_records(), and
   // on_compared() gets the offset that it returns as `next`.
@@ -132,7 +132,12 @@ class MirrorCursor {
   void on_difference(Offset limit, Step otherwise, std::string reason);
   // Compares the records before `limit`, in growing windows until it finds a common one.
   void look_back(Probe probe, Offset limit, int64_t width);
+  void end_probe();
   void end_search();
+  // True after a search without a common record, while the age of the source's earlier records
+  // decides differs_from().
+  bool is_placing_difference() const { return differs_from_.value >= 0; }
+  void truncate(Offset common);
   void go(Step step, Offset offset);
   void halt(Step step, std::string reason);
 
@@ -161,8 +166,7 @@ class MirrorCursor {
     LeaderEpoch common_epoch{};
     std::optional<int64_t> source_timestamp_ms{};  // of the source's last record
   };
-  Offset low_;              // Both logs have the offsets from here on.
-  Offset unexpired_start_;  // The source's earlier records are deleted, or known to have expired.
+  Offset low_;  // Both logs have the offsets from here on.
   Window window_;
   std::shared_ptr<SuccessorSearch> successors_;
 };

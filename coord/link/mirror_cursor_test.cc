@@ -85,6 +85,7 @@ struct ModelLog {
   std::vector<Batch> batches;
   Offset start{0}, end{0}, compacted_end{0};
   Offset local_start{0};  // The batches below it are only in remote storage.
+  int64_t unexpired = 0;  // The mirror's retention would delete the records below it.
   LeaderEpoch leader_epoch{9};
   bool checks_epochs = true;
   bool is_compacted = false, is_outdated = false, is_purged = false;
@@ -95,6 +96,13 @@ void compare_once(MirrorCursor& cursor, const ModelLog& local, const ModelLog& s
   const std::shared_ptr<SuccessorSearch> search = cursor.successor_search();
   cursor.on_compared(search ? Comparison{*search->read(ours, theirs, cursor.offset(), source.end)}
                             : *compare_records(ours, theirs, cursor.range()));
+}
+
+void check_expiry(MirrorCursor& cursor, const ModelLog& source, int64_t unexpired) {
+  while (cursor.step() == Step::ask_expiry) {
+    cursor.on_expiry(Offset(unexpired));
+    while (cursor.step() == Step::compare) compare_once(cursor, {}, source);
+  }
 }
 
 // Returns the number of comparisons. They read `later`, if the source has changed since the bounds.
@@ -112,6 +120,7 @@ int check(MirrorCursor& cursor, const ModelLog& local, const ModelLog& source,
               cursor.successor_search() ? read.end : std::min(local.end, source.end));
     compare_once(cursor, local, read);
   }
+  check_expiry(cursor, source, source.unexpired);
   return probes;
 }
 
@@ -458,8 +467,7 @@ Step check_empty(MirrorCursor& cursor, const ModelLog& source, int64_t unexpired
   const Offset end(15);
   cursor.on_bounds({.start = end, .end = end, .first = end},
                    {source.start, source.end, source.leader_epoch});
-  if (cursor.step() == Step::ask_expiry) cursor.on_expiry(Offset(unexpired));
-  while (cursor.step() == Step::compare) compare_once(cursor, {}, source);
+  check_expiry(cursor, source, unexpired);
   return cursor.step();
 }
 
@@ -555,16 +563,22 @@ TEST(MirrorCursor, ATieredLogIsTruncatedAtItsFork) {
   EXPECT_EQ(outcome(local, ModelLog().add(5, 1), true, Offset(5)), at(Step::truncate, 5));
 }
 
-TEST(MirrorCursor, WithoutACommonRecordTheLogsMayDifferFromTheSourcesStartOn) {
+TEST(MirrorCursor, WithoutACommonRecordTheLogsMayDifferInAllUnexpiredRecords) {
   const InvariantChecks invariants;
-  const ModelLog local = ModelLog().add(12, 1).delete_below(7);
-  const ModelLog source = ModelLog().add(3, 1).add(12, 2).delete_below(2);
-  for (const std::optional<Offset> fork : {std::optional<Offset>(), std::optional(Offset(5))}) {
+  const auto differs_from = [](std::optional<Offset> fork, int64_t unexpired, int64_t timestamp) {
+    ModelLog source = ModelLog().add(3, 1).add(12, timestamp).delete_below(2);
+    source.unexpired = unexpired;
     MirrorCursor cursor({fork});
     cursor.allow_differences(true);
-    check(cursor, local, source);
+    check(cursor, ModelLog().add(12, 1).delete_below(7), source);
     EXPECT_EQ(at(cursor.step(), cursor.offset().value), at(Step::truncate, 0));
-    EXPECT_EQ(cursor.differs_from(), Offset(2));
+    return cursor.differs_from().value;
+  };
+  for (const std::optional<Offset> fork : {std::optional<Offset>(), std::optional(Offset(7))}) {
+    EXPECT_EQ(differs_from(fork, 0, 2), 2);
+    EXPECT_EQ(differs_from(fork, 4, 2), 4);
+    EXPECT_EQ(differs_from(fork, 9, 2), 7);
+    EXPECT_EQ(differs_from(fork, 9, -1), 2) << "Records without timestamps may be new.";
   }
 }
 

@@ -125,7 +125,7 @@ Status SetupPlan::plan_topics(const Result<std::vector<LinkReport>>& their_links
   if (!taken_.empty())
     report_.steps.emplace_back(
         "Set a whole partition aside and copy it again if compaction, retention or DeleteRecords "
-        "has left nothing to compare. Groups that the link does not copy then read it again.");
+        "has left nothing to compare. Groups that the link does not copy may read it again.");
   Result<NewMirrors> found = find_new_mirrors(link_, source_, echoes_, *here_.view, here_.links);
   status = found ? plan_adoption(*found) : found.error();
   return status ? plan_new_mirrors(*found) : status;
