@@ -62,23 +62,31 @@ Async<TailSurvey> survey_tails(NodeContext& context, const ForkOffsets& forks) {
   co_return survey;
 }
 
+int64_t clamped_offset(const std::vector<MirrorCut>& cuts, int64_t offset, int64_t committed_ms) {
+  for (const MirrorCut& cut : cuts)
+    if (committed_ms <= cut.at_ms) offset = std::min(offset, cut.offset);
+  return offset;
+}
+
 Async<bool> clamp_group_offsets(NodeContext& context, std::vector<MirrorCut> cuts) {
-  std::map<TopicPartition, MirrorCut> by_partition;
-  for (const MirrorCut& cut : cuts) by_partition[{cut.topic, PartitionIndex(cut.partition)}] = cut;
+  std::map<TopicPartition, std::vector<MirrorCut>> by_partition;
+  for (const MirrorCut& cut : cuts)
+    by_partition[{cut.topic, PartitionIndex(cut.partition)}].push_back(cut);
   LocalGroups groups = co_await read_local_groups(context, false);
   for (const auto& group : groups.offsets) {
     OffsetCommit commit;
     commit.group = group.first;
     for (const FetchedOffset& each : group.second) {
-      const auto cut = by_partition.find(each.partition);
+      const auto found = by_partition.find(each.partition);
+      if (found == by_partition.end()) continue;
       // The commit keeps its time and mark, which decide whether the link may replace it.
       const int64_t committed_ms = each.committed_at.value_or(WallTime()).ms;
-      if (cut != by_partition.end() && each.offset > cut->second.offset &&
-          committed_ms <= cut->second.at_ms)
-        commit.partitions.push_back({each.partition,
-                                     {cut->second.offset, -1, each.metadata, committed_ms,
-                                      std::nullopt, each.topic_id, each.is_copied},
-                                     each});
+      const int64_t offset = clamped_offset(found->second, each.offset, committed_ms);
+      if (offset < each.offset)
+        commit.partitions.push_back(
+            {each.partition,
+             {offset, -1, each.metadata, committed_ms, std::nullopt, each.topic_id, each.is_copied},
+             each});
     }
     if (commit.partitions.empty()) continue;
     Awaited<std::vector<ErrorCode>> written(context.loop());

@@ -1,5 +1,5 @@
-// Keeps this broker's groups from skipping records when a mirror sets its own ones aside. Both
-// functions run on the coordination loop.
+// Keeps this broker's groups from skipping records when a mirror sets its own ones aside. The
+// coroutines run on the coordination loop.
 #pragma once
 
 #include <vector>
@@ -15,5 +15,9 @@ Async<TailSurvey> survey_tails(NodeContext& context, const ForkOffsets& forks);
 // Lowers the offsets that point at records which were set aside. It skips groups with members,
 // whose next commit would undo the change. Returns false if the call must be repeated.
 Async<bool> clamp_group_offsets(NodeContext& context, std::vector<MirrorCut> cuts);
+
+// Returns `offset`, or the lowest cut below it that is not older than the commit. One command can
+// truncate a partition twice, so the partition may have several `cuts`.
+int64_t clamped_offset(const std::vector<MirrorCut>& cuts, int64_t offset, int64_t committed_ms);
 
 }  // namespace quokka::links

@@ -235,7 +235,9 @@ void MirrorCursor::on_end_checked() {
 
 void MirrorCursor::continue_at_end() {
   const bool is_equal = window_.common_end == log_.end, has_overlap = source_.start < log_.end;
-  if (log_.lacks_start && allows_differences_) return go(Step::truncate, Offset(0));
+  // No fetch will carry the epoch to the source, so only an equal record shows that the logs agree.
+  if (log_.lacks_start && allows_differences_)
+    return is_equal ? truncate(Offset(0)) : find_difference(log_.end);
   // The source would reject the same epoch again.
   if (rejection_ != Rejection::none && (is_equal || !has_overlap || is_epoch_refuted()))
     source_epoch_ = LeaderEpoch();
@@ -281,7 +283,7 @@ void MirrorCursor::end_successor_search(SuccessorSearch::Verdict verdict) {
   successor_reads_ = 0;
   if (verdict == Verdict::explained) return continue_at_end();
   // The successor may have been a tombstone that has expired.
-  if (log_.is_outdated && !is_epoch_refuted()) return stop_for_purge();
+  if (log_.is_outdated && !is_epoch_refuted() && !allows_differences_) return stop_for_purge();
   const Offset from = std::max(low_, window_.common_end);
   on_difference(
       from, Step::stopped,
@@ -297,6 +299,10 @@ void MirrorCursor::end_successor_search(SuccessorSearch::Verdict verdict) {
 
 void MirrorCursor::on_difference(Offset limit, Step otherwise, std::string reason) {
   if (!allows_differences_) return halt(otherwise, std::move(reason));
+  find_difference(limit);
+}
+
+void MirrorCursor::find_difference(Offset limit) {
   // Without a common record, the whole log would be set aside.
   if (!fork_) low_ = std::max(log_.first, source_.start);
   look_back(Probe::search, std::min({limit, source_.end, log_.end}), 1);
@@ -309,7 +315,7 @@ void MirrorCursor::end_search() {
     window_.common_end = std::max(window_.common_end, *fork_);
   const Offset common = std::max(window_.common_end, Offset(0));
   const bool is_placed = common > Offset(0) || (is_adopted_ && fork_);
-  differs_from_ = is_placed ? common : window_.limit;
+  differs_from_ = is_placed ? common : std::max(window_.limit, source_.start);
   // The source may also have replaced records that this log has deleted. Groups must read those
   // that have not expired. An offset among the expired ones would soon be out of range.
   if (!is_placed && source_.start < differs_from_) return go(Step::ask_expiry, differs_from_);

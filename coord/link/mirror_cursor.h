@@ -130,6 +130,7 @@ class MirrorCursor {
   void stop_for_purge();
   // The logs agree at most below `limit`.
   void on_difference(Offset limit, Step otherwise, std::string reason);
+  void find_difference(Offset limit);
   // Compares the records before `limit`, in growing windows until it finds a common one.
   void look_back(Probe probe, Offset limit, int64_t width);
   void end_probe();

@@ -546,8 +546,11 @@ TEST(MirrorCursor, ALogThatLacksTheSourcesOldestRecordsIsCopiedAgainOnlyOnReques
     cursor.on_bounds(
         {.start = Offset(5), .end = Offset(5), .first = Offset(5), .lacks_start = true},
         {Offset(0), Offset(9)});
+    check_expiry(cursor, ModelLog().add(9, 1), 2);
     EXPECT_EQ(at(cursor.step(), cursor.offset().value),
               is_allowed ? at(Step::truncate, 0) : at(Step::copy, 5));
+    EXPECT_EQ(cursor.differs_from(), is_allowed ? Offset(2) : Offset())
+        << "The source has not accepted the epoch, and may have replaced these records.";
   }
 }
 
@@ -561,6 +564,23 @@ TEST(MirrorCursor, ATieredLogIsTruncatedAtItsFork) {
   ModelLog local = ModelLog().add(5, 1).add(4, 2);
   local.local_start = Offset(7);
   EXPECT_EQ(outcome(local, ModelLog().add(5, 1), true, Offset(5)), at(Step::truncate, 5));
+}
+
+TEST(MirrorCursor, ADifferenceIsNotPlacedBelowTheSourcesLogStart) {
+  MirrorCursor cursor({Offset(10)});
+  cursor.allow_differences(true);
+  check(cursor, ModelLog().add(10, 1).add(3, 2), ModelLog().add(20, 1).delete_below(12));
+  EXPECT_EQ(cursor.differs_from(), Offset(12));
+}
+
+TEST(MirrorCursor, AnOutdatedLogThatIsCopiedAgainSaysWhereItMayDiffer) {
+  ModelLog local = ModelLog().add_keys("abc");
+  local.is_outdated = true;
+  MirrorCursor cursor(kNoHistory);
+  cursor.allow_differences(true);
+  check(cursor, local, ModelLog().add_keys("ab.d"));
+  EXPECT_EQ(at(cursor.step(), cursor.offset().value), at(Step::truncate, 0));
+  EXPECT_EQ(cursor.differs_from(), Offset(2));
 }
 
 TEST(MirrorCursor, WithoutACommonRecordTheLogsMayDifferInAllUnexpiredRecords) {
