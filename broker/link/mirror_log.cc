@@ -279,7 +279,7 @@ Status MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directori
   if (before.log_start < end)
     log_warn(
         "Truncated the mirror {} from offset {} to {} on an operator's command, because it differs "
-        "from its source",
+        "from its source or lacks its oldest records",
         name, end, kept->end);
   return directories.upkeep().finish_truncation(replica_->log());
 }

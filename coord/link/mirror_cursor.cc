@@ -315,7 +315,7 @@ void MirrorCursor::end_search() {
     window_.common_end = std::max(window_.common_end, *fork_);
   const Offset common = std::max(window_.common_end, Offset(0));
   const bool is_placed = common > Offset(0) || (is_adopted_ && fork_);
-  differs_from_ = is_placed ? common : std::max(window_.limit, source_.start);
+  differs_from_ = std::max(is_placed ? common : window_.limit, source_.start);
   // The source may also have replaced records that this log has deleted. Groups must read those
   // that have not expired. An offset among the expired ones would soon be out of range.
   if (!is_placed && source_.start < differs_from_) return go(Step::ask_expiry, differs_from_);

@@ -567,10 +567,12 @@ TEST(MirrorCursor, ATieredLogIsTruncatedAtItsFork) {
 }
 
 TEST(MirrorCursor, ADifferenceIsNotPlacedBelowTheSourcesLogStart) {
-  MirrorCursor cursor({Offset(10)});
-  cursor.allow_differences(true);
-  check(cursor, ModelLog().add(10, 1).add(3, 2), ModelLog().add(20, 1).delete_below(12));
-  EXPECT_EQ(cursor.differs_from(), Offset(12));
+  for (const bool is_adopted : {false, true}) {
+    MirrorCursor cursor({Offset(is_adopted ? 0 : 10), is_adopted});
+    cursor.allow_differences(true);
+    check(cursor, ModelLog().add(10, 1).add(3, 2), ModelLog().add(20, 1).delete_below(12));
+    EXPECT_EQ(cursor.differs_from(), Offset(12)) << "adopted: " << is_adopted;
+  }
 }
 
 TEST(MirrorCursor, AnOutdatedLogThatIsCopiedAgainSaysWhereItMayDiffer) {
