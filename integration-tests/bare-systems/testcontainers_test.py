@@ -1,5 +1,7 @@
 """Starts the development image with the variables and commands of Testcontainers' Kafka modules."""
 
+import socket
+
 from brokers import wait_until
 from containers import Container, ContainerTest
 from images import STAGES, TREE, run
@@ -88,6 +90,17 @@ class TestcontainersTest(ContainerTest):
         variables["KAFKA_ADVERTISED_LISTENERS"] += ","
         steps = [SKIP_CHECKS, start_zookeeper(), f"exec {RUN}"]
         self.check(9092, False, steps, STARTED, **variables)
+
+    def test_a_starting_zookeeper_ignores_the_first_connection(self):
+        steps = [f"(until [ -e go ]; do sleep 0.1; done; {start_zookeeper()}) &", LAUNCH]
+        with socket.create_server(("127.0.0.1", 2181)) as starting:
+            starting.settimeout(60)
+            container = self.run_script(variables_for(9093, False), steps)
+            ignored, _ = starting.accept()
+        with ignored:
+            container.execute("touch go")
+            container.wait_for(STARTED)
+            self.check_first_record(9093)
 
     def start_as_node(self, is_kraft: bool, steps: list[str]) -> Container:
         """Adds the module's SASL_SSL listener, and waits for the image's HEALTHCHECK."""

@@ -82,7 +82,11 @@ stop_if_problems
 if [ "$only_check" = 0 ]; then
   mark_new_volume
   mark_anonymous_volumes
-  if [ -n "$zookeeper_directory" ]; then start_zookeeper; fi
+  if [ -n "$zookeeper_directory" ]; then
+    start_zookeeper
+  elif is_development_image; then
+    await_local_zookeeper
+  fi
   create_scram_users
   create_topics_in_background
   choose_health_port

@@ -89,6 +89,14 @@ start_zookeeper() {
   fi
 }
 
+# Testcontainers starts its own ZooKeeper just before the broker. A starting server can leave a
+# connection open without a response (ZOOKEEPER-5051), which would delay the broker by 12 seconds.
+await_local_zookeeper() {
+  [[ ${config[zookeeper.connect]:-} =~ ^(localhost|127\.0\.0\.1):([0-9]+)(/.*)?$ ]] || return 0
+  local zookeeper_port=${BASH_REMATCH[2]} deadline=$((SECONDS + 10))
+  while ((SECONDS < deadline)) && [[ $(ask_zookeeper) != *Mode:* ]]; do sleep 0.1; done
+}
+
 store_cluster_id() {
   local output id="{\"version\":\"1\",\"id\":\"$CLUSTER_ID\"}"
   output=$(printf '%s\n' "create /cluster" "create /cluster/id $id" "get /cluster/id" quit |
