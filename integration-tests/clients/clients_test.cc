@@ -73,6 +73,19 @@ TEST_F(ClientsTest, ReadingFromTheBeginningTheEndAndBetween) {
   EXPECT_EQ(records_of(bootstrap(), name, 1, 1000, {{"auto.offset.reset", "earliest"}}).size(), 100u);
 }
 
+TEST_F(ClientsTest, ReadingFromTheBeginningContinuesAtANewLogStart) {
+  const std::string name = topic();
+  produce(name, 100, {{"batch.num.messages", "1"}});
+  const ClientKeys without_prefetch = {{"queued.min.messages", "1"}, {"fetch.message.max.bytes", "1"}};
+  std::vector<int64_t> offsets;
+  const auto on_record = [&](RdKafka::Message& message) {
+    if (offsets.empty()) KafkaAdmin(bootstrap()).delete_records(name, 0, 98);
+    offsets.push_back(message.offset());
+  };
+  read_topic(bootstrap(), name, 1, RdKafka::Topic::OFFSET_BEGINNING, on_record, without_prefetch);
+  EXPECT_EQ(offsets.back(), 99);
+}
+
 TEST_F(ClientsTest, ReadingFromATimestamp) {
   const std::string name = topic();
   produce(name, 100, {{"batch.num.messages", "10"}});

@@ -226,6 +226,8 @@ class TopicReader {
 void read_topic(const std::string& bootstrap, const std::string& topic, int32_t partitions, int64_t start,
                 const std::function<void(RdKafka::Message&)>& on_record, const ClientKeys& keys, int timeout_ms) {
   ClientKeys all = {{"enable.partition.eof", "true"}, {"fetch.wait.max.ms", "20"}};  // an end is noticed by a fetch that waited in vain
+  // DeleteRecords or retention can overtake the reader, which would by default skip to the end.
+  if (start == RdKafka::Topic::OFFSET_BEGINNING && !keys.contains("auto.offset.reset")) all["auto.offset.reset"] = "earliest";
   all.insert(keys.begin(), keys.end());
   TopicReader reader(bootstrap, topic, partitions, start, all, timeout_ms);
   // A consumer that has read all that is known to be committed is told "end", which a new leader may say too early.
