@@ -171,6 +171,39 @@ void GroupCoordinator::list(Function<void(ErrorCode, std::vector<GroupOverview>)
   shards_.list(std::move(done));
 }
 
+void GroupCoordinator::list_committed(Function<void(Committed)> done) {
+  struct Gathered {
+    Mutex mutex;
+    size_t pending GUARDED_BY(mutex) = 1;
+    Committed all GUARDED_BY(mutex);
+    Function<void(Committed)> done;
+  };
+  const auto gathered = std::make_shared<Gathered>();
+  gathered->done = std::move(done);
+  const auto add = [gathered](Committed part) {
+    {
+      MutexLock lock(gathered->mutex);
+      std::ranges::copy(part.partitions, std::back_inserter(gathered->all.partitions));
+      std::ranges::move(part.groups, std::back_inserter(gathered->all.groups));
+      if (--gathered->pending > 0) return;
+      part = std::move(gathered->all);
+    }
+    gathered->done(std::move(part));
+  };
+  const auto ask = [gathered, add](GroupShard& shard) {
+    Journal& journal = shard.journal();
+    if (shard.readiness() != ErrorCode::NONE || journal.is_stalled() || journal.may_be_outdated()) return;
+    {
+      MutexLock lock(gathered->mutex);
+      ++gathered->pending;
+    }
+    journal.when_committed([add, part = Committed{{shard.index().value}, shard.list()}](ErrorCode error) mutable {
+      add(error == ErrorCode::NONE ? std::move(part) : Committed());
+    });
+  };
+  shards_.on_every(ask, [add] { add({}); });
+}
+
 void GroupCoordinator::delete_group(std::string group, Function<void(ErrorCode)> done) {
   with_shard(
       group, std::move(done), [group](GroupShard& shard, auto answer) { shard.delete_group(group, std::move(answer)); },

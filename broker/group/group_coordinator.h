@@ -75,6 +75,12 @@ class GroupCoordinator {
   void describe(std::string group, Function<void(Result<GroupDescription>)> done);
   // All groups that this broker coordinates. COORDINATOR_LOAD_IN_PROGRESS if a shard is being loaded.
   void list(Function<void(ErrorCode, std::vector<GroupOverview>)> done);
+  struct Committed {
+    std::vector<int32_t> partitions;  // of __consumer_offsets
+    std::vector<GroupOverview> groups;
+  };
+  // The loaded shards and their groups, once all that they have written so far is committed. A shard that cannot commit is left out.
+  void list_committed(Function<void(Committed)> done);
   void loads(Function<void(CoordinatorLoads)> done) { shards_.loads(std::move(done)); }
   void held_deletions(Function<void(GroupShard::HeldDeletions)> done);
   void delete_group(std::string group, Function<void(ErrorCode)> done);

@@ -29,6 +29,7 @@ class GroupShard final : public JournalState {
   GroupShard(GroupSettings settings, Journal::Settings journal, Journal::Ports ports, const Metadata& metadata, ShareGroupPorts share_ports);
 
   Journal& journal() { return journal_; }
+  PartitionIndex index() const { return partition_.partition; }
   // A group id belongs either to a share group or to a group of GroupCore. The requests below reject the ids of share groups, except where noted.
   ShareGroupShard& shares() { return shares_; }
   // NONE if it serves requests, else COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR.

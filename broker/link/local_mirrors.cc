@@ -16,8 +16,6 @@ namespace {
 // A disk that hangs must not hold up a failover.
 constexpr Duration kMarkWriteWait = Duration::seconds(1);
 constexpr Duration kMarkRetryDelay = Duration::seconds(1);
-// A cut is reported for this long, so that it also reaches a coordinator that was loading.
-constexpr Duration kCutLifetime = Duration::seconds(120);
 
 // Returns the mirrors that are marked although the link does not have them as promoted.
 std::vector<Uuid> forgotten_promotions(const Link& link, const std::set<Uuid>& marked) {
@@ -41,9 +39,7 @@ LinkPtr with_marks(const LinkPtr& link, const std::set<Uuid>& marked) {
 LocalMirrors::LocalMirrors(NodeContext& context, LinkStore& store, LinkMetrics& metrics)
     : context_(context), store_(store), metrics_(metrics), scope_(context.loop()) {
   for (const LoopWithStreams& each : context.ports().loops)
-    hosts_.push_back(std::make_unique<MirrorHost>(context, each.loop, [this](MirrorCut cut) {
-      scope_.post([this, cut = std::move(cut)] { own_cuts_[cut] = context_.loop().now(); });
-    }));
+    hosts_.push_back(std::make_unique<MirrorHost>(context, each.loop, rewinder_));
 }
 
 size_t LocalMirrors::host_of(const std::string& link) const {
@@ -174,9 +170,11 @@ Async<OrderResults> LocalMirrors::perform(LinkOrders orders) {
   OrderResults results{.revision = link ? link->revision : 0, .is_current = true};
   if (const LinkPtr stored = store_.find(orders.link))
     results.promoted = forgotten_promotions(*stored, marked_);
-  for (const auto& [cut, at] : own_cuts_)
-    if (link && link->mirrors.contains(cut.topic)) results.cuts.push_back(cut);
-  clamp_offsets(orders.cuts);
+  if (link) results.cuts = rewinder_.unconfirmed_cuts(*link);
+  if (orders.awaits_rewind)
+    results.rewind = co_await rewinder_.rewind_local(orders.cuts);
+  else
+    rewinder_.on_relayed(orders.cuts);
   if (orders.forgets_lost_mirrors)
     context_.services().get<LogDirectories>().forget_lost_mirrors(orders.link);
   std::vector<Async<GroupOutcome>> writes;
@@ -204,20 +202,6 @@ Async<OrderResults> LocalMirrors::perform(LinkOrders orders) {
   co_return results;
 }
 
-void LocalMirrors::clamp_offsets(std::vector<MirrorCut> cuts) {
-  const MonoTime now = context_.loop().now();
-  std::erase_if(own_cuts_, [now](const auto& each) { return now - each.second > kCutLifetime; });
-  std::erase_if(clamped_cuts_,
-                [now](const auto& each) { return now - each.second > kCutLifetime; });
-  std::erase_if(cuts,
-                [&](const MirrorCut& cut) { return !clamped_cuts_.emplace(cut, now).second; });
-  if (cuts.empty()) return;
-  spawn(scope_, clamp_group_offsets(context_, cuts), [this, cuts](bool is_complete) {
-    if (is_complete) return;
-    for (const MirrorCut& cut : cuts) clamped_cuts_.erase(cut);
-  });
-}
-
 Async<Status> LocalMirrors::check_candidate(const Link& candidate) {
   if (candidates_ >= kLinksMax)
     co_return invalid_request("Too many links are being checked at once.");
@@ -230,6 +214,7 @@ Async<Status> LocalMirrors::check_candidate(const Link& candidate) {
 
 void LocalMirrors::stop(Task done) {
   scope_.close();
+  rewinder_.stop();
   const auto gathering = Gathering::begin(context_.loop(), std::move(done));
   for (const std::unique_ptr<MirrorHost>& each : hosts_)
     each->loop().post([&host = *each, stopped = gathering->expect()]() mutable {

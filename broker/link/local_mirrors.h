@@ -6,6 +6,7 @@
 #include <set>
 #include <vector>
 
+#include "broker/link/group_rewinder.h"
 #include "broker/link/link_metrics.h"
 #include "broker/link/link_store.h"
 #include "broker/link/mirror_host.h"
@@ -32,7 +33,6 @@ class LocalMirrors {
   void put_into_effect(const LinkTable& stored);
   Async<Status> read_links();
   Async<OrderResults> perform(LinkOrders orders);
-  void clamp_offsets(std::vector<MirrorCut> cuts);
   Async<Status> check_candidate(const Link& candidate);
   // `done` runs on any thread.
   void ask_host(const LinkOrders& orders, MirrorHost::Reported done);
@@ -41,6 +41,7 @@ class LocalMirrors {
   NodeContext& context_;
   LinkStore& store_;
   LinkMetrics& metrics_;
+  GroupRewinder rewinder_{context_};
   std::vector<std::unique_ptr<MirrorHost>> hosts_;
   std::set<Uuid> marked_;  // the mirrors whose promotion is durable in a log directory
   bool has_marks_ = false;
@@ -49,8 +50,6 @@ class LocalMirrors {
   std::vector<Task> awaiting_marks_;
   LinkTable effective_;    // the stored links, with all marked mirrors promoted
   size_t candidates_ = 0;  // that are being checked
-  // The recent cuts of this broker's leaders, and those that its groups have been clamped to.
-  std::map<MirrorCut, MonoTime> own_cuts_, clamped_cuts_;
   Scope scope_;
   Scope::Timer marks_timer_{scope_};
 };

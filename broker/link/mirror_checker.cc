@@ -65,8 +65,8 @@ void check_start(MirroredPartition& partition, const MirrorFacts& facts, Offset 
 
 Error unknown_expiry(const Error& lookup) {
   return {lookup.code,
-          "The mirror is empty, and waits for ListOffsets by timestamp to show whether the "
-          "source's earlier records have expired. If the source does not support that request, "
+          "The mirror waits for ListOffsets by timestamp to show whether the source's earlier "
+          "records have expired. If the source does not support that request, "
           "`quokka link resume --accept-differences` copies the partition again. " +
               lookup.message};
 }
@@ -151,10 +151,12 @@ Async<NoResult> MirrorChecker::ask_expiry(Items items) {
   for (const Item& item : items) {
     MirrorCursor& cursor = item.partition->cursor;
     const Result<Offset>& unexpired = listed.at(item.partition->source);
-    if (unexpired || cursor.allows_differences())
-      finish(item, {}, [&] { cursor.on_expiry(unexpired ? *unexpired : Offset(0)); });
-    else
-      finish(item, unknown_expiry(unexpired.error()));
+    finish(item, {}, [&] {
+      if (unexpired)
+        cursor.on_expiry(*unexpired);
+      else if (!cursor.on_unknown_expiry())
+        item.partition->fail(unknown_expiry(unexpired.error()), scope_.loop().now());
+    });
   }
   co_return {};
 }

@@ -14,9 +14,9 @@ class MirrorHost {
  public:
   using Reported = Function<void(std::vector<MirrorProgress>)>;
 
-  // `on_cut` runs on `loop`.
-  MirrorHost(NodeContext& context, Loop& loop, TailRemover::OnCut on_cut)
-      : context_(context), tails_(context, loop, std::move(on_cut)), scope_(loop) {}
+  // The references must outlive this object.
+  MirrorHost(NodeContext& context, Loop& loop, GroupRewinder& rewinder)
+      : context_(context), tails_(context, loop, rewinder), scope_(loop) {}
 
   Loop& loop() const { return scope_.loop(); }
 

@@ -206,16 +206,14 @@ Result<std::vector<uint8_t>> MirrorLog::read(Offset from, int32_t bytes_max) con
   return read_local_batches(*replica_->log(), from, bytes_max);
 }
 
-Result<Offset> MirrorLog::plan_truncation(Offset offset) const {
+Status MirrorLog::check_can_set_aside() const {
   const Partition::State state = replica_->state();
   if (!state.is_leader || state.leader_epoch != epoch_) return role_has_changed(replica_->name());
   // The controller grants the next leader epoch only while all replicas are online.
   if (state.in_sync < state.replicas)
     return Error{ErrorCode::NOT_ENOUGH_REPLICAS,
                  "Its extra records can be set aside only while all its replicas are in sync."};
-  const MirrorFacts facts = facts_of(*replica_);
-  // Compaction may have removed earlier records in favor of those that go now.
-  return offset < facts.compacted_end || offset <= facts.log_start ? Offset(0) : offset;
+  return {};
 }
 
 Result<RemotePrefix> MirrorLog::truncate_remote(Offset offset, bool is_dry_run) const {
@@ -257,30 +255,38 @@ Status MirrorLog::truncate_local(RemotePrefix kept, Offset end, WallTime now) co
   return log.truncation().restart_after(kept, now);
 }
 
-Status MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directories,
-                            WallTime now) const {
+Result<Offset> MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directories) const {
   const TopicPartition& name = replica_->name();
   const auto has_changed = [&] { return facts_of(*replica_).log_end != end || is_sealed(); };
-  const Result<Offset> cut = plan_truncation(offset);
-  Result<RemotePrefix> kept = cut ? truncate_remote(*cut, /*is_dry_run=*/true) : cut.error();
+  if (const Status possible = check_can_set_aside(); !possible) return possible.error();
+  const MirrorFacts facts = facts_of(*replica_);
+  // Compaction may have removed earlier records in favor of those that go now.
+  const Offset cut = offset < facts.compacted_end || offset <= facts.log_start ? Offset(0) : offset;
+  const Result<RemotePrefix> kept = truncate_remote(cut, /*is_dry_run=*/true);
   if (!kept) return kept.error();
   if (has_changed()) return role_has_changed(name);
-  const MirrorFacts before = facts_of(*replica_);
-  if (before.local_start < end) {
+  if (const Offset local_start = facts_of(*replica_).local_start; local_start < end) {
     const Result<std::string> path = directories.logs().set_aside(
-        name, StrayReason::mirror_diverged, std::max(kept->end, before.local_start));
+        name, StrayReason::mirror_diverged, std::max(kept->end, local_start));
     if (!path) return path.error();
   }
   if (has_changed() || !replica_->control().step_down(kNoLeader, epoch_.next()))
     return role_has_changed(name);
+  return cut;
+}
+
+Status MirrorLog::truncate(Offset offset, Offset end, LogDirectories& directories,
+                           WallTime now) const {
+  const bool has_records = facts_of(*replica_).log_start < end;
   // The remote log comes first, because a leader with a shorter log would continue after it.
-  if (kept = truncate_remote(*cut, /*is_dry_run=*/false); !kept) return kept.error();
+  const Result<RemotePrefix> kept = truncate_remote(offset, /*is_dry_run=*/false);
+  if (!kept) return kept.error();
   if (Status status = truncate_local(*kept, end, now); !status) return status;
-  if (before.log_start < end)
+  if (has_records)
     log_warn(
         "Truncated the mirror {} from offset {} to {} on an operator's command, because it differs "
         "from its source or lacks its oldest records",
-        name, end, kept->end);
+        replica_->name(), end, kept->end);
   return directories.upkeep().finish_truncation(replica_->log());
 }
 

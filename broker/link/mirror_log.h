@@ -51,6 +51,9 @@ class MirrorLog {
   // Returns the log start offset, which does not pass the high watermark.
   Offset raise_start(Offset offset) const;
 
+  // Fails if set_aside() would, for a reason that this broker knows without I/O.
+  Status check_can_set_aside() const;
+
   // --- These must run as disk work (Loop::run_disk_work).
   // The batches were fetched at `from`, and may be empty. The log skips to that offset if it ends
   // earlier, because the source has no records below it.
@@ -65,16 +68,15 @@ class MirrorLog {
   // --- These run on the pool.
   // See read_local_batches().
   Result<std::vector<uint8_t>> read(Offset from, int32_t bytes_max) const;
-  // Copies the records from `offset` on to a stray directory, and removes them. The replica stops
-  // leading before that, also if it then fails, and needs a new leader epoch: an epoch must never
-  // have two different records at one offset.
-  // Uploaded records stay in a superseded manifest. The log may end below `offset` afterwards.
+  // Copies the records from `offset` on to a stray directory, and returns the offset for
+  // truncate(), which may be lower. The replica then stops leading, and needs a new leader epoch:
+  // an epoch must never have two different records at one offset.
   // It fails unless the log still ends at `end`.
-  Status set_aside(Offset offset, Offset end, LogDirectories& directories, WallTime now) const;
+  Result<Offset> set_aside(Offset offset, Offset end, LogDirectories& directories) const;
+  // Removes the records that set_aside() has copied. Uploaded ones stay in a superseded manifest.
+  Status truncate(Offset offset, Offset end, LogDirectories& directories, WallTime now) const;
 
  private:
-  // Returns the offset to which the log can be truncated, which may be lower.
-  Result<Offset> plan_truncation(Offset offset) const;
   Result<RemotePrefix> truncate_remote(Offset offset, bool is_dry_run) const;
   Status truncate_local(RemotePrefix kept, Offset end, WallTime now) const;
   bool is_sealed() const;

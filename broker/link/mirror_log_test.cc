@@ -254,10 +254,16 @@ TEST_F(MirrorLogTest, AFullDiskStopsTheCopyButNotThePromotion) {
   EXPECT_TRUE(log.seal(now_, now_, false).ok());
 }
 
+Status remove_tail(const MirrorLog& log, Offset from, Offset end, LogDirectories& directories,
+                   WallTime now) {
+  const Result<Offset> cut = log.set_aside(from, end, directories);
+  return cut ? log.truncate(*cut, end, directories, now) : cut.error();
+}
+
 TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
   const MirrorLog log = lead(1);
   ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
-  ASSERT_TRUE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
+  ASSERT_TRUE(remove_tail(log, Offset(3), Offset(5), *replicas_.directories, now_).ok());
   EXPECT_EQ(replicas_.strays(), 1U);
   EXPECT_EQ(facts().log_end, Offset(3));
   EXPECT_FALSE(log.append(Offset(3), leader_batches(3, 1, 1), now_).ok());
@@ -269,7 +275,7 @@ TEST_F(MirrorLogTest, M7AQueuedTruncationSparesAPromotedLog) {
   const MirrorLog log = lead(1);
   ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
   ASSERT_TRUE(log.seal(now_, now_, true).ok());
-  EXPECT_FALSE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
+  EXPECT_FALSE(remove_tail(log, Offset(3), Offset(5), *replicas_.directories, now_).ok());
   EXPECT_EQ(facts().log_end, Offset(5));
   EXPECT_TRUE(replicas_.produce().ok());
 }
@@ -278,7 +284,7 @@ TEST_F(MirrorLogTest, ATruncationWaitsForAllReplicas) {
   replicas_.become(kOne, 1, {kOne});
   const MirrorLog log(replicas_.partition(), LeaderEpoch(1));
   ASSERT_TRUE(log.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
-  EXPECT_FALSE(log.set_aside(Offset(3), Offset(5), *replicas_.directories, now_).ok());
+  EXPECT_FALSE(remove_tail(log, Offset(3), Offset(5), *replicas_.directories, now_).ok());
   EXPECT_EQ(facts().log_end, Offset(5));
   EXPECT_EQ(facts().role.role, RoleState::Role::leader);
 }
@@ -293,7 +299,7 @@ struct TieredMirror : testing::TieredCluster {
     broker.settle();
   }
   Status set_aside(int64_t offset) const {
-    return mirror.set_aside(Offset(offset), a.on.log_end(), *a.on.directories, testing::kNow);
+    return remove_tail(mirror, Offset(offset), a.on.log_end(), *a.on.directories, testing::kNow);
   }
 
   const MirrorLog mirror = lead_alone(a.on, 1);

@@ -29,36 +29,48 @@ ActiveGroup with_topics(const std::string& group, const std::vector<FetchedOffse
   return {group, {topics.begin(), topics.end()}};
 }
 
-struct LocalGroups {
-  std::map<std::string, std::vector<FetchedOffset>> offsets;
-  bool is_complete = true;
-};
+Async<GroupShard::Fetched> read_offsets(NodeContext& context, std::string group) {
+  Awaited<GroupShard::Fetched> read(context.loop());
+  context.services().get<GroupCoordinator>().fetch_offsets({std::move(group), std::nullopt},
+                                                           read.callback());
+  co_return co_await read;
+}
 
-Async<LocalGroups> read_local_groups(NodeContext& context, bool has_members) {
-  auto& groups = context.services().get<GroupCoordinator>();
-  Awaited<std::pair<ErrorCode, std::vector<GroupOverview>>> listing(context.loop());
-  groups.list(listing.callback());
-  const auto listed = co_await listing;
-  LocalGroups found{{}, listed.first != ErrorCode::COORDINATOR_LOAD_IN_PROGRESS};
-  for (const GroupOverview& each : listed.second) {
-    if (each.offsets == 0 || (each.members > 0) != has_members) continue;
-    Awaited<GroupShard::Fetched> read(context.loop());
-    groups.fetch_offsets({each.group, std::nullopt}, read.callback());
-    GroupShard::Fetched fetched = co_await read;
-    found.is_complete = found.is_complete && fetched;
-    if (fetched) found.offsets[each.group] = *std::move(fetched);
+using CutsByPartition = std::map<TopicPartition, std::vector<MirrorCut>>;
+
+OffsetCommit rewinding_commit(const std::string& group, const std::vector<FetchedOffset>& offsets,
+                              const CutsByPartition& cuts) {
+  OffsetCommit commit;
+  commit.group = group;
+  for (const FetchedOffset& each : offsets) {
+    const auto found = cuts.find(each.partition);
+    if (found == cuts.end()) continue;
+    // The commit keeps its time and mark, which decide whether the link may replace it.
+    const int64_t committed_ms = each.committed_at.value_or(WallTime()).ms;
+    const int64_t offset = clamped_offset(found->second, each.offset, committed_ms);
+    if (offset < each.offset)
+      commit.partitions.push_back(
+          {each.partition,
+           {offset, -1, each.metadata, committed_ms, std::nullopt, each.topic_id, each.is_copied},
+           each});
   }
-  co_return found;
+  return commit;
 }
 
 }  // namespace
 
 Async<TailSurvey> survey_tails(NodeContext& context, const ForkOffsets& forks) {
-  const LocalGroups groups = co_await read_local_groups(context, true);
-  TailSurvey survey{
-      led_tails(context.services().get<ReplicaTable>(), forks), {}, !groups.is_complete};
-  for (const auto& [group, offsets] : groups.offsets)
-    survey.groups.push_back(with_topics(group, offsets));
+  Awaited<std::pair<ErrorCode, std::vector<GroupOverview>>> listing(context.loop());
+  context.services().get<GroupCoordinator>().list(listing.callback());
+  const auto listed = co_await listing;
+  TailSurvey survey{.lacks_groups = listed.first == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS};
+  for (const GroupOverview& each : listed.second) {
+    if (each.offsets == 0 || each.members == 0) continue;
+    const GroupShard::Fetched fetched = co_await read_offsets(context, each.group);
+    if (fetched) survey.groups.push_back(with_topics(each.group, *fetched));
+    survey.lacks_groups = survey.lacks_groups || !fetched;
+  }
+  survey.tails = led_tails(context.services().get<ReplicaTable>(), forks);
   co_return survey;
 }
 
@@ -68,34 +80,36 @@ int64_t clamped_offset(const std::vector<MirrorCut>& cuts, int64_t offset, int64
   return offset;
 }
 
-Async<bool> clamp_group_offsets(NodeContext& context, std::vector<MirrorCut> cuts) {
-  std::map<TopicPartition, std::vector<MirrorCut>> by_partition;
+Async<RewindResults> rewind_local_groups(NodeContext& context, std::vector<MirrorCut> cuts) {
+  auto& groups = context.services().get<GroupCoordinator>();
+  CutsByPartition by_partition;
   for (const MirrorCut& cut : cuts)
     by_partition[{cut.topic, PartitionIndex(cut.partition)}].push_back(cut);
-  LocalGroups groups = co_await read_local_groups(context, false);
-  for (const auto& group : groups.offsets) {
-    OffsetCommit commit;
-    commit.group = group.first;
-    for (const FetchedOffset& each : group.second) {
-      const auto found = by_partition.find(each.partition);
-      if (found == by_partition.end()) continue;
-      // The commit keeps its time and mark, which decide whether the link may replace it.
-      const int64_t committed_ms = each.committed_at.value_or(WallTime()).ms;
-      const int64_t offset = clamped_offset(found->second, each.offset, committed_ms);
-      if (offset < each.offset)
-        commit.partitions.push_back(
-            {each.partition,
-             {offset, -1, each.metadata, committed_ms, std::nullopt, each.topic_id, each.is_copied},
-             each});
+  // The rewind of an earlier attempt may be visible although it is not committed.
+  Awaited<GroupCoordinator::Committed> listing(context.loop());
+  groups.list_committed(listing.callback());
+  const GroupCoordinator::Committed listed = co_await listing;
+  RewindResults results{listed.partitions};
+  std::set<TopicPartition> failed;
+  for (const GroupOverview& each : listed.groups) {
+    if (each.offsets == 0) continue;
+    const GroupShard::Fetched fetched = co_await read_offsets(context, each.group);
+    if (!fetched) {
+      results.offsets_partitions.clear();
+      continue;
     }
+    const OffsetCommit commit = rewinding_commit(each.group, *fetched, by_partition);
     if (commit.partitions.empty()) continue;
     Awaited<std::vector<ErrorCode>> written(context.loop());
-    context.services().get<GroupCoordinator>().commit(std::move(commit), written.callback());
+    groups.commit(commit, written.callback());
     const std::vector<ErrorCode> errors = co_await written;
-    if (std::ranges::count(errors, ErrorCode::NONE) < std::ssize(errors))
-      groups.is_complete = false;
+    for (size_t i = 0; i < errors.size(); ++i)
+      if (const TopicPartition& name = commit.partitions[i].partition;
+          errors[i] != ErrorCode::NONE && failed.insert(name).second)
+        results.failures.push_back(
+            {name.topic, name.partition.value, each.group, static_cast<int32_t>(errors[i])});
   }
-  co_return groups.is_complete;
+  co_return results;
 }
 
 }  // namespace quokka::links

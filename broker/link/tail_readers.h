@@ -12,9 +12,9 @@ namespace quokka::links {
 // Finds the records that the partitions led here would set aside, and the groups with members.
 Async<TailSurvey> survey_tails(NodeContext& context, const ForkOffsets& forks);
 
-// Lowers the offsets that point at records which were set aside. It skips groups with members,
-// whose next commit would undo the change. Returns false if the call must be repeated.
-Async<bool> clamp_group_offsets(NodeContext& context, std::vector<MirrorCut> cuts);
+// Lowers the offsets of this broker's groups to the cuts. That fails for a group whose members
+// subscribe to the topic, because their next commit would undo the change.
+Async<RewindResults> rewind_local_groups(NodeContext& context, std::vector<MirrorCut> cuts);
 
 // Returns `offset`, or the lowest cut below it that is not older than the commit. One command can
 // truncate a partition twice, so the partition may have several `cuts`.

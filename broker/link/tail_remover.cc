@@ -5,27 +5,60 @@
 #include "broker/log/directory_upkeep.h"
 #include "broker/peers/leader_epoch_requester.h"
 #include "broker/replica/replica_table.h"
+#include "protocol/base/log.h"
 
 namespace quokka::links {
 
 void TailRemover::remove(const MirroredPartition& partition, Function<void(Status)> done) {
-  auto finish = scope_.bind([this, log = partition.log,
-                             differs_from = partition.cursor.differs_from(),
-                             done = std::move(done)](Status status) mutable {
-    unled_.push_back(log);
-    timer_.call_after(Duration(), [this] { request_epochs(); });
-    const TopicPartition& name = log.replica()->name();
-    if (status && differs_from.value >= 0)
-      on_cut_({name.topic, name.partition.value, differs_from.value, scope_.loop().wall_now().ms});
-    done(std::move(status));
+  const Tail tail{partition.log, partition.cursor.offset(), partition.log_end,
+                  partition.cursor.differs_from()};
+  spawn(scope_, remove_tail(tail),
+        [this, log = tail.log, done = std::move(done)](Status status) mutable {
+          unled_.push_back(log);
+          timer_.call_after(Duration(), [this] { request_epochs(); });
+          done(std::move(status));
+        });
+}
+
+template <class T>
+Async<T> TailRemover::run_in(Serial& serial, std::function<T()> work) {
+  Awaited<T> finished(scope_.loop());
+  serial.run([is_stopping = is_stopping_, work, done = finished.callback()]() mutable {
+    if (!*is_stopping) done(work());
   });
-  copies_.run([&loop = scope_.loop(), &directories = context_.services().get<LogDirectories>(),
-               is_stopping = is_stopping_, log = partition.log, from = partition.cursor.offset(),
-               end = partition.log_end, finish = std::move(finish)]() mutable {
-    if (*is_stopping) return;
-    loop.post([status = log.set_aside(from, end, directories, loop.wall_now()),
-               finish = std::move(finish)]() mutable { finish(std::move(status)); });
-  });
+  co_return co_await finished;
+}
+
+Async<Status> TailRemover::remove_tail(Tail tail) {
+  auto& directories = context_.services().get<LogDirectories>();
+  Status status = tail.log.check_can_set_aside();
+  // The first rewind finds lasting obstacles before they cost a copy and a leader epoch.
+  if (status) status = co_await rewind_groups(tail);
+  if (!status) co_return status;
+  const std::function<Result<Offset>()> copy = [tail, &directories] {
+    return tail.log.set_aside(tail.from, tail.end, directories);
+  };
+  const Result<Offset> cut = co_await run_in(copies_, copy);
+  if (!cut) co_return cut.error();
+  // Groups may have read the extra records during the copy. The replica no longer serves them.
+  status = co_await rewind_groups(tail);
+  if (!status) {
+    log_warn("The mirror {} is not truncated yet. {}", tail.log.replica()->name(),
+             status.error().message);
+    co_return status;
+  }
+  const std::function<Status()> truncate = [tail, cut, &directories, &loop = scope_.loop()] {
+    return tail.log.truncate(*cut, tail.end, directories, loop.wall_now());
+  };
+  co_return co_await run_in(truncations_, truncate);
+}
+
+Async<Status> TailRemover::rewind_groups(const Tail& tail) {
+  if (tail.differs_from.value < 0) co_return {};
+  const TopicPartition& name = tail.log.replica()->name();
+  Awaited<Status> rewound(scope_.loop());
+  rewinder_.rewind({name.topic, name.partition.value, tail.differs_from.value}, rewound.callback());
+  co_return co_await rewound;
 }
 
 void TailRemover::request_epochs() {
@@ -49,7 +82,7 @@ void TailRemover::checkpoint_log_starts(const DirectoryHealthPtr& directory) {
 void TailRemover::stop(Task done) {
   *is_stopping_ = true;
   scope_.close();
-  copies_.run(std::move(done));
+  copies_.run([this, done = std::move(done)]() mutable { truncations_.run(std::move(done)); });
 }
 
 }  // namespace quokka::links

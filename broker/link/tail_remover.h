@@ -4,6 +4,7 @@
 #include <functional>
 #include <vector>
 
+#include "broker/link/group_rewinder.h"
 #include "broker/link/mirrored_partition.h"
 #include "broker/subsystem/node_context.h"
 #include "protocol/base/serial.h"
@@ -14,12 +15,11 @@ namespace quokka::links {
 // links. MirrorHost owns it, and it runs on that event loop.
 class TailRemover {
  public:
-  using OnCut = std::function<void(MirrorCut)>;
+  // The references must outlive this object.
+  TailRemover(NodeContext& context, Loop& loop, GroupRewinder& rewinder)
+      : context_(context), rewinder_(rewinder), scope_(loop) {}
 
-  TailRemover(NodeContext& context, Loop& loop, OnCut on_cut)
-      : context_(context), on_cut_(std::move(on_cut)), copies_(context.pool()), scope_(loop) {}
-
-  // Truncates the log as the partition's cursor asks.
+  // Rewinds the groups, and truncates the log as the partition's cursor asks.
   void remove(const MirroredPartition& partition, Function<void(Status)> done);
   // `done` runs when no truncation is in progress any more. Those that have not begun are skipped.
   void stop(Task done);
@@ -27,11 +27,24 @@ class TailRemover {
   void checkpoint_log_starts(const DirectoryHealthPtr& directory);
 
  private:
+  struct Tail {
+    MirrorLog log;
+    Offset from, end;
+    Offset differs_from;  // see MirrorCursor::differs_from()
+  };
+
+  Async<Status> remove_tail(Tail tail);
+  Async<Status> rewind_groups(const Tail& tail);
+  // Runs `work` on the pool, unless the broker stops before its turn.
+  template <class T>
+  Async<T> run_in(Serial& serial, std::function<T()> work);
   void request_epochs();
 
   NodeContext& context_;
-  const OnCut on_cut_;
-  Serial copies_;  // One copy at a time leaves the pool to other work.
+  GroupRewinder& rewinder_;
+  Serial copies_{context_.pool()};  // One copy at a time leaves the pool to other work.
+  // A replica that has stopped leading must not wait for the copies of other replicas.
+  Serial truncations_{context_.pool()};
   const std::shared_ptr<std::atomic<bool>> is_stopping_ = std::make_shared<std::atomic<bool>>();
   std::vector<MirrorLog> unled_;
   Scope scope_;

@@ -14,6 +14,8 @@ namespace {
 // Nothing is copied during a search for successors, so it must end although the source has a large
 // backlog, or keeps failing. A read has about 1 MiB, and each start counts as several.
 constexpr int32_t kSuccessorReadsMax = 10'000, kReadsPerStart = 200;
+// A leader change in the source fails a lookup or two.
+constexpr int32_t kFailedLookupsMax = 5;
 
 }  // namespace
 
@@ -68,7 +70,7 @@ void MirrorCursor::check_fork(Offset fork) {
 ComparedRange MirrorCursor::range() const {
   const Offset own_from = is_adopted_ && log_.is_compacted ? log_.end + -1 : offset_;
   // The source's replicas compact independently, so a new leader there may have more records.
-  const bool may_lack_any = log_.is_compacted || probe_ == Probe::timestamp;
+  const bool may_lack_any = log_.is_compacted || reads_only_source();
   return {offset_, window_.limit, may_lack_any ? log_.end : log_.compacted_end,
           probe_ == Probe::fork ? own_from : log_.end};
 }
@@ -97,28 +99,40 @@ void MirrorCursor::on_other_records(Offset from) {
                   from.value));
 }
 
-void MirrorCursor::on_expiry(Offset unexpired) {
-  const CheckedEvent event(*this);
-  const Offset from = std::max(unexpired, source_.start);
-  if (is_placing_difference())
-    differs_from_ = std::min(differs_from_, from);
-  else if (from < log_.end)
-    return on_unexpired_records(
-        from, fmt::format("offsets {} to {} have not expired", from.value, log_.end.value - 1));
-  low_ = source_.start;
-  look_back(Probe::timestamp, is_placing_difference() ? differs_from_ : log_.end, 1);
+void MirrorCursor::ask_expiry(Probe probe, Offset limit) {
+  probe_ = probe;
+  go(Step::ask_expiry, limit);
 }
 
 // A lookup by timestamp passes over records that have none. Retention may delete those together
-// with a later record that has expired, so the last record must have a timestamp.
-void MirrorCursor::on_timestamp_read(int64_t timestamp_ms) {
-  if (timestamp_ms >= 0 || !guard_on("L17 timestamp")) return end_probe();
-  if (is_placing_difference()) {
-    differs_from_ = source_.start;
-    return end_probe();
-  }
-  on_unexpired_records(
-      source_.start, fmt::format("last record before offset {} has no timestamp", log_.end.value));
+// with a later record that has expired, so the cursor reads the timestamp of the last one.
+void MirrorCursor::on_expiry(Offset unexpired) {
+  const CheckedEvent event(*this);
+  failed_lookups_ = 0;
+  const Offset expired_end = std::min(std::max(unexpired, source_.start), offset_);
+  if (probe_ == Probe::empty_log && expired_end < log_.end)
+    return on_unexpired_records(expired_end, fmt::format("offsets {} to {} have not expired",
+                                                         expired_end.value, log_.end.value - 1));
+  if (probe_ == Probe::cut) differs_from_ = expired_end;
+  low_ = source_.start;
+  look_back(probe_, expired_end, 1);
+}
+
+// Some sources never respond to the lookup, and a command must be able to repair their mirrors.
+bool MirrorCursor::on_unknown_expiry() {
+  failed_lookups_ = std::min(failed_lookups_ + 1, kFailedLookupsMax);
+  if (!allows_differences_ || failed_lookups_ < kFailedLookupsMax) return false;
+  on_expiry(source_.start);
+  return true;
+}
+
+void MirrorCursor::on_missing_timestamp() {
+  if (probe_ == Probe::empty_log)
+    return on_unexpired_records(
+        source_.start,
+        fmt::format("last record before offset {} has no timestamp", log_.end.value));
+  differs_from_ = source_.start;
+  truncate(Offset(0));
 }
 
 // The permission of `reverse` or `revert` may not have arrived yet, so their log is checked again.
@@ -147,11 +161,11 @@ void MirrorCursor::check_end() {
         fmt::format("The source's log ends at offset {}, but the mirror's ends at {}. The source "
                     "has lost records, as after an unclean leader election.",
                     source_.end.value, log_.end.value));
-  // An empty log has nothing to compare. It may continue if it would have deleted the source's
-  // earlier records by now, whether they are the ones that it has copied or not.
+  // An empty log has nothing to compare, so the source may have replaced the records that it has
+  // copied. That does not matter if this log's retention would have deleted the new ones too.
   if (log_.first == log_.end && source_.start < log_.end && is_epoch_in_doubt() &&
       guard_on("L17 expired"))
-    return go(Step::ask_expiry, log_.end);
+    return ask_expiry(Probe::empty_log, log_.end);
   // A tiered log may have its last records only in remote storage.
   if (low_ >= log_.end && is_epoch_in_doubt() && guard_on("L17 uploaded"))
     low_ = std::max(log_.first, source_.start);
@@ -175,7 +189,7 @@ void MirrorCursor::look_back(Probe probe, Offset limit, int64_t width) {
 
 void MirrorCursor::end_probe() {
   if (probe_ == Probe::search) return end_search();
-  is_placing_difference() ? truncate(Offset(0)) : on_end_checked();
+  probe_ == Probe::cut ? truncate(Offset(0)) : on_end_checked();
 }
 
 void MirrorCursor::on_compared(const Comparison& comparison) {
@@ -198,8 +212,10 @@ void MirrorCursor::on_compared(const Comparison& comparison) {
   }
   if (probe_ == Probe::last_record && comparison.is_different && guard_on("L17 records"))
     return on_other_records(comparison.next);
-  if (probe_ == Probe::timestamp && window_.source_timestamp_ms)
-    return on_timestamp_read(*window_.source_timestamp_ms);
+  if (reads_only_source() && window_.source_timestamp_ms) {
+    const bool is_missing = *window_.source_timestamp_ms < 0 && guard_on("L17 timestamp");
+    return is_missing ? on_missing_timestamp() : end_probe();
+  }
   if (window_.common_end.value < 0)
     return look_back(probe_, window_.from,
                      4 * std::min<int64_t>(window_.limit - window_.from, INT64_MAX / 8));
@@ -316,9 +332,10 @@ void MirrorCursor::end_search() {
   const Offset common = std::max(window_.common_end, Offset(0));
   const bool is_placed = common > Offset(0) || (is_adopted_ && fork_);
   differs_from_ = std::max(is_placed ? common : window_.limit, source_.start);
-  // The source may also have replaced records that this log has deleted. Groups must read those
-  // that have not expired. An offset among the expired ones would soon be out of range.
-  if (!is_placed && source_.start < differs_from_) return go(Step::ask_expiry, differs_from_);
+  // Without a common record, the logs may have diverged anywhere before the search began. Groups
+  // go back to the source's first unexpired record, because an earlier offset would soon be out of
+  // range.
+  if (!is_placed && source_.start < differs_from_) return ask_expiry(Probe::cut, differs_from_);
   truncate(common);
 }
 
@@ -371,7 +388,7 @@ void MirrorCursor::check_invariants() const {
     case Step::compare:
       // Both logs have the offset, except that successors and timestamps are read from the source.
       QUOKKA_CHECK_LE(source_.start.value, offset_.value);
-      if (probe_ != Probe::timestamp) QUOKKA_CHECK_LE(log_.first.value, offset_.value);
+      if (!reads_only_source()) QUOKKA_CHECK_LE(log_.first.value, offset_.value);
       if (probe_ != Probe::successors)
         QUOKKA_CHECK_LT(offset_.value, std::min(log_.end, source_.end).value);
       QUOKKA_CHECK(window_.from <= offset_ && offset_ < window_.limit,

@@ -70,7 +70,7 @@ class MirrorCursor {
   // It may begin in remote storage, if the local segments have no record that the source has too.
   ComparedRange range() const;
   // For `compare`: only the source's timestamps matter, and the log may lack range().
-  bool reads_only_source() const { return probe_ == Probe::timestamp; }
+  bool reads_only_source() const { return probe_ == Probe::empty_log || probe_ == Probe::cut; }
   // For `compare`: unless it is null, it reads the records instead of compare_records(), and
   // on_compared() gets the offset that it returns as `next`.
   std::shared_ptr<SuccessorSearch> successor_search() const { return successors_; }
@@ -89,13 +89,14 @@ class MirrorCursor {
   // only copied again.
   Offset differs_from() const { return differs_from_; }
 
-  bool allows_differences() const { return allows_differences_; }
   void allow_differences(bool is_allowed);
   // It has no effect on a stopped cursor.
   void check_again();
   void on_bounds(const LocalLog& log, const SourceLog& source);
   // The source's records below `unexpired` have no timestamp that this log's retention would keep.
   void on_expiry(Offset unexpired);
+  // The lookup has failed. Returns false if the owner must check again.
+  bool on_unknown_expiry();
   void on_compared(const Comparison& comparison);
   // The source has responded to a fetch without an error.
   void on_accepted();
@@ -110,7 +111,15 @@ class MirrorCursor {
   void check_invariants() const;
 
  private:
-  enum class Probe { fork, last_record, successors, timestamp, search };
+  // What the current lookups and comparisons are for.
+  enum class Probe {
+    fork,         // Does a log that was writable have records of its own?
+    last_record,  // Is the last record of this log in the source too?
+    successors,   // Does compaction explain the records that only one log has?
+    empty_log,    // Have all of the source's records before this log's end expired?
+    search,       // Which is the last record that both logs have?
+    cut,          // There is none. Which is the source's first record that has not expired?
+  };
   enum class Rejection { none, out_of_range, unknown_epoch, diverging };
 
   void check_end();
@@ -119,7 +128,8 @@ class MirrorCursor {
   void on_own_records(Offset from);
   void on_other_records(Offset from);
   void on_unexpired_records(Offset from, std::string_view finding);
-  void on_timestamp_read(int64_t timestamp_ms);
+  void ask_expiry(Probe probe, Offset limit);
+  void on_missing_timestamp();
   void on_end_checked();
   bool is_epoch_refuted() const;
   bool is_epoch_in_doubt() const;
@@ -135,9 +145,6 @@ class MirrorCursor {
   void look_back(Probe probe, Offset limit, int64_t width);
   void end_probe();
   void end_search();
-  // True after a search without a common record, while the age of the source's earlier records
-  // decides differs_from().
-  bool is_placing_difference() const { return differs_from_.value >= 0; }
   void truncate(Offset common);
   void go(Step step, Offset offset);
   void halt(Step step, std::string reason);
@@ -151,6 +158,7 @@ class MirrorCursor {
   Offset source_epoch_end_;
   Rejection rejection_ = Rejection::none;
   Offset rejected_epoch_end_;
+  int32_t failed_lookups_ = 0;   // in a row
   int32_t successor_reads_ = 0;  // They count across the restarts of a search.
   // The log end offset and the source's leader epoch with which the last check has passed.
   std::pair<Offset, LeaderEpoch> checked_;

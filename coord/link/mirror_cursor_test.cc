@@ -604,6 +604,32 @@ TEST(MirrorCursor, WithoutACommonRecordTheLogsMayDifferInAllUnexpiredRecords) {
   }
 }
 
+TEST(MirrorCursor, OnlyLookupsThatKeepFailingDuringACommandPutTheCutAtTheSourcesLogStart) {
+  const InvariantChecks invariants;
+  const ModelLog source = ModelLog().add(18, 1).delete_below(2);
+  const auto fail_lookups = [&](MirrorCursor& cursor, int count) {
+    for (int i = 0; i < count && cursor.step() != Step::truncate; ++i) {
+      cursor.on_bounds({.start = Offset(15), .end = Offset(15), .first = Offset(15)},
+                       {source.start, source.end, source.leader_epoch});
+      while (cursor.step() == Step::ask_expiry)
+        if (!cursor.on_unknown_expiry()) cursor.check_again();
+    }
+  };
+  MirrorCursor transient(kStale), lasting(kStale);
+  transient.allow_differences(true);
+  fail_lookups(transient, 2);
+  ASSERT_EQ(transient.step(), Step::ask_bounds);
+  EXPECT_EQ(check_empty(transient, source, 10), Step::truncate);
+  EXPECT_EQ(transient.differs_from(), Offset(10));
+
+  fail_lookups(lasting, 20);
+  ASSERT_EQ(lasting.step(), Step::ask_bounds);
+  lasting.allow_differences(true);
+  fail_lookups(lasting, 20);
+  EXPECT_EQ(at(lasting.step(), lasting.offset().value), at(Step::truncate, 0));
+  EXPECT_EQ(lasting.differs_from(), Offset(2));
+}
+
 TEST(MirrorCursor, AnEqualLastBatchDoesNotHideRecordsBehindTheFork) {
   // A producer has sent its last batch to both clusters, and it has offset 6 in both.
   const ModelLog old_source = ModelLog().add(5, 1).add(1, 2).add(1, 9);

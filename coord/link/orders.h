@@ -36,7 +36,7 @@ struct CopiedGroup {
   bool is_share = false;
 };
 
-// A mirror has set aside its records from `offset` on, because the source has others.
+// A mirror sets its records from `offset` on aside, because the source may have others.
 struct MirrorCut {
   std::string topic{};
   int32_t partition = 0;
@@ -44,6 +44,20 @@ struct MirrorCut {
   int64_t at_ms = 0;
 
   auto operator<=>(const MirrorCut&) const = default;
+};
+
+// A group that has not been rewound to the cut of a partition.
+struct UnrewoundGroup {
+  std::string topic{};
+  int32_t partition = 0;
+  std::string group{};
+  int32_t error = 0;  // the ErrorCode of the commit
+};
+
+struct RewindResults {
+  // The partitions of __consumer_offsets whose groups have all been checked.
+  std::vector<int32_t> offsets_partitions{};
+  std::vector<UnrewoundGroup> failures{};  // at most one for each cut
 };
 
 // For each topic and partition, the offset at which the other cluster was promoted, or -1.
@@ -88,6 +102,9 @@ struct LinkOrders {
   ForkOffsets forks{};                // of a planned reversal, for OrderResults::survey
   bool forgets_lost_mirrors = false;  // see LogDirectories::lost_mirrors()
   Realignment realignment = Realignment::reversal;  // of the mirrors in `realigned`
+  // The leader of `cuts` sends this order itself, and waits for OrderResults::rewind. Otherwise the
+  // controller relays cuts that are in the past, and the broker applies them in the background.
+  bool awaits_rewind = false;
 };
 
 enum class PartitionPhase {
@@ -148,10 +165,11 @@ struct OrderResults {
   // Indexes in LinkOrders::groups. A kept group is in use here, and has offsets that differ.
   std::vector<int32_t> kept_groups{}, failed_groups{};
   std::string connection_error{};  // of the candidate
-  std::vector<MirrorCut> cuts{};   // of the last minutes
+  std::vector<MirrorCut> cuts{};   // of the last minutes, if a broker of 0.4.0 is involved
   TailSurvey survey{};
   std::vector<int32_t> overtaken_groups{};  // the kept groups that are further in the source
   bool is_current = false;                  // The broker runs a release after 0.4.0.
+  RewindResults rewind{};
 };
 
 }  // namespace quokka::links

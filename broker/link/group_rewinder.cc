@@ -1,0 +1,103 @@
+#include "broker/link/group_rewinder.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "broker/group/group_coordinator.h"
+#include "broker/link/broker_orders.h"
+#include "broker/link/tail_readers.h"
+#include "coord/link/rewind_rules.h"
+#include "protocol/base/topic_name.h"
+
+namespace quokka::links {
+namespace {
+
+constexpr Duration kRewindTimeout = Duration::seconds(15);
+// A cut is relayed for this long, so that it also reaches a coordinator that was loading.
+constexpr Duration kCutLifetime = Duration::seconds(120);
+
+int32_t offsets_partition_count(const ClusterView& view) {
+  const TopicView* topic = view.topic(kGroupMetadataTopic);
+  return topic == nullptr ? 0 : static_cast<int32_t>(topic->partitions.size());
+}
+
+}  // namespace
+
+void GroupRewinder::rewind(MirrorCut cut, Function<void(Status)> done) {
+  scope_.post([this, cut = std::move(cut), done = std::move(done)]() mutable {
+    next_.cuts.push_back(std::move(cut));
+    next_.waiting.push_back(std::move(done));
+    if (!std::exchange(is_sending_, true)) spawn(scope_, send_batches());
+  });
+}
+
+// Each order makes the coordinators read all groups, so one serves all cuts that are waiting.
+Async<NoResult> GroupRewinder::send_batches() {
+  while (!next_.cuts.empty()) {
+    Batch batch = std::exchange(next_, {});
+    const std::vector<Status> statuses = co_await order_rewinds(std::move(batch.cuts));
+    for (size_t i = 0; i < statuses.size(); ++i) batch.waiting[i](statuses[i]);
+  }
+  is_sending_ = false;
+  co_return {};
+}
+
+Async<std::vector<Status>> GroupRewinder::order_rewinds(std::vector<MirrorCut> cuts) {
+  for (MirrorCut& cut : cuts) cut.at_ms = context_.loop().wall_now().ms;
+  const LinkOrders orders{.cuts = cuts, .awaits_rewind = true};
+  BrokerClient client = context_.broker_client("link-rewind", kRewindTimeout);
+  const ResultsByBroker responses = co_await send_to_all(context_, client, orders);
+  std::vector<OrderResults> brokers;
+  for (const auto& [broker, results] : responses) {
+    if (!results) {
+      const Error error{results.code(),
+                        fmt::format("Its groups must be rewound before its extra records are set "
+                                    "aside, but broker {} {}.",
+                                    broker.value, results.error().message)};
+      co_return std::vector<Status>(cuts.size(), error);
+    }
+    brokers.push_back(*results);
+  }
+  std::vector<Status> statuses =
+      check_rewinds(cuts, brokers, offsets_partition_count(*context_.view().get()));
+  if (!std::ranges::all_of(brokers, &OrderResults::is_current))
+    for (size_t i = 0; i < cuts.size(); ++i)
+      if (statuses[i]) unconfirmed_[cuts[i]] = context_.loop().now();
+  co_return statuses;
+}
+
+Async<RewindResults> GroupRewinder::rewind_local(std::vector<MirrorCut> cuts) {
+  // The log is not truncated yet, so every commit is concerned, whatever the clocks say.
+  for (MirrorCut& cut : cuts) cut.at_ms = INT64_MAX;
+  return rewind_local_groups(context_, std::move(cuts));
+}
+
+void GroupRewinder::on_relayed(std::vector<MirrorCut> cuts) {
+  const MonoTime now = context_.loop().now();
+  const auto is_old = [now](const auto& each) { return now - each.second > kCutLifetime; };
+  std::erase_if(unconfirmed_, is_old);
+  std::erase_if(applied_, is_old);
+  std::erase_if(cuts, [&](const MirrorCut& cut) { return !applied_.emplace(cut, now).second; });
+  if (!cuts.empty()) spawn(scope_, apply_relayed(std::move(cuts)));
+}
+
+Async<NoResult> GroupRewinder::apply_relayed(std::vector<MirrorCut> cuts) {
+  Awaited<CoordinatorLoads> counted(context_.loop());
+  context_.services().get<GroupCoordinator>().loads(counted.callback());
+  const CoordinatorLoads loads = co_await counted;
+  const RewindResults results = co_await rewind_local_groups(context_, cuts);
+  // The next poll repeats the cuts.
+  if (!results.failures.empty() || results.offsets_partitions.size() < loads.active + loads.loading)
+    for (const MirrorCut& cut : cuts) applied_.erase(cut);
+  co_return {};
+}
+
+std::vector<MirrorCut> GroupRewinder::unconfirmed_cuts(const Link& link) const {
+  std::vector<MirrorCut> cuts;
+  for (const auto& [cut, at] : unconfirmed_)
+    if (link.mirrors.contains(cut.topic)) cuts.push_back(cut);
+  return cuts;
+}
+
+}  // namespace quokka::links

@@ -1,0 +1,79 @@
+// A group that the link does not copy goes back to the point where a mirror is truncated.
+#include <gmock/gmock.h>
+
+#include <future>
+#include <string>
+
+#include "integration-tests/clients/group_member.h"
+#include "integration-tests/links/site_records.h"
+
+namespace quokka::link_tests::rewind {
+namespace {
+
+constexpr const char* kRevert = "link revert --name orders --execute --wait --timeout 120";
+
+// Both clusters get other records from offset 3 on.
+void diverge(const Site& east, const Site& west) {
+  east.create_topic("orders");
+  write_numbered(east, "orders", "v", 3);
+  west.link_from(east, "orders");
+  ASSERT_TRUE(reaches(west, "orders", {0, 3}));
+  west.run("link failover --name orders --execute --wait --timeout 60");
+  write_numbered(west, "orders", "trial", 2);
+  write_numbered(east, "orders", "real", 4);
+}
+
+void await_problem(const Site& site, const std::string& text) {
+  site.await("orders", "a problem with: " + text, [&](const links::LinkReport& link) {
+    return mirror_in(link, "orders").problem.find(text) != std::string::npos;
+  });
+}
+
+TEST(LinkRewindTest, ACrashRightAfterTheTruncationLeavesNoGroupBehindIt) {
+  Site east, west;
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  commit(west, "ahead", "orders", {5});
+  commit(west, "behind", "orders", {2});
+  auto interrupted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
+  ASSERT_TRUE(eventually(
+      kWaitMs, [&] { return west.logs().find("Truncated the mirror") != std::string::npos; }));
+  west.servers().kill_broker(1);
+  west.start_broker(1);
+  if (interrupted.get().status != 0) west.run(kRevert);
+
+  EXPECT_TRUE(becomes_identical(east, west, "orders"));
+  EXPECT_EQ(committed(west, "ahead", "orders").offset, 3);
+  EXPECT_EQ(committed(west, "behind", "orders").offset, 2);
+}
+
+TEST(LinkRewindTest, TheTruncationWaitsForAnOfflineCoordinatorAndForAConsumerThatJoinsLate) {
+  Site east, west(2, {{"default.replication.factor", "1"},
+                      {"offsets.topic.replication.factor", "1"},
+                      {"offsets.topic.num.partitions", "2"}});
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  // The coordinator of group "b" is that of partition 0, and of "a" that of partition 1.
+  for (const char* group : {"a", "b"}) commit(west, group, "orders", {5});
+  const int leader = west.leader_of("orders"), other = 3 - leader;
+  const bool has_b = west.leader_of("__consumer_offsets", 0) == leader;
+  const std::string online = has_b ? "b" : "a";
+  ASSERT_EQ(west.servers().stop_broker(other), 0);
+
+  auto reverted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
+  await_problem(west, has_b ? "__consumer_offsets-1" : "__consumer_offsets-0");
+  {
+    const GroupMember member(west.bootstrap(), online, "orders");
+    await_problem(west, "Group " + online + " must be rewound to offset 3");
+    west.start_broker(other);
+    EXPECT_TRUE(gets_offset(west, has_b ? "a" : "b", "orders", {3}));
+    EXPECT_EQ(bounds_of(west, "orders"), Bounds(0, 5));
+  }
+  const ShellResult result = reverted.get();
+  EXPECT_EQ(result.status, 0) << result.output;
+  EXPECT_TRUE(reaches(west, "orders", {0, 7}));
+  for (const char* group : {"a", "b"}) EXPECT_EQ(committed(west, group, "orders").offset, 3);
+  EXPECT_EQ(stray_batches(west, leader, "orders").size(), 2U)
+      << "Waiting must not repeat the copy.";
+}
+
+}  // namespace
+}  // namespace quokka::link_tests::rewind
