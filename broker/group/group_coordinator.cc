@@ -185,6 +185,7 @@ void GroupCoordinator::list_committed(Function<void(Committed)> done) {
       MutexLock lock(gathered->mutex);
       std::ranges::copy(part.partitions, std::back_inserter(gathered->all.partitions));
       std::ranges::move(part.groups, std::back_inserter(gathered->all.groups));
+      std::ranges::move(part.open_offsets, std::back_inserter(gathered->all.open_offsets));
       if (--gathered->pending > 0) return;
       part = std::move(gathered->all);
     }
@@ -197,7 +198,7 @@ void GroupCoordinator::list_committed(Function<void(Committed)> done) {
       MutexLock lock(gathered->mutex);
       ++gathered->pending;
     }
-    journal.when_committed([add, part = Committed{{shard.index().value}, shard.list()}](ErrorCode error) mutable {
+    journal.when_committed([add, part = Committed{{shard.index().value}, shard.list(), shard.open_offsets()}](ErrorCode error) mutable {
       add(error == ErrorCode::NONE ? std::move(part) : Committed());
     });
   };

@@ -78,6 +78,7 @@ class GroupCoordinator {
   struct Committed {
     std::vector<int32_t> partitions;  // of __consumer_offsets
     std::vector<GroupOverview> groups;
+    std::vector<OpenOffset> open_offsets;
   };
   // The loaded shards and their groups, once all that they have written so far is committed. A shard that cannot commit is left out.
   void list_committed(Function<void(Committed)> done);

@@ -181,6 +181,14 @@ GroupEffects GroupCore::on_unloaded() {
 
 // --- Descriptions
 
+std::vector<OpenOffset> GroupCore::open_offsets() const {
+  std::vector<OpenOffset> all;
+  for (const auto& [id, group] : groups_.all())
+    for (const auto& [producer, offsets] : group.open_offsets)
+      for (const auto& [partition, offset] : offsets) all.push_back({id, partition, offset.record.offset});
+  return all;
+}
+
 std::vector<GroupOverview> GroupCore::list() const {
   std::vector<GroupOverview> all;
   for (const auto& [id, group] : groups_.all()) {

@@ -71,6 +71,7 @@ class GroupCore {
 
   // --- Descriptions.
   std::vector<GroupOverview> list() const;
+  std::vector<OpenOffset> open_offsets() const;
   GroupDescription describe(const std::string& group) const;  // in state Dead if there is none
   // nullptr if there is none.
   const Group* find(const std::string& group) const { return groups_.find(group); }

@@ -59,6 +59,7 @@ class GroupShard final : public JournalState {
   using Deleted = Result<std::vector<ErrorCode>>;
   void delete_offsets(const std::string& group, const std::vector<TopicPartition>& partitions, Function<void(Deleted)> done);
   std::vector<GroupOverview> list() const;  // also share groups
+  std::vector<OpenOffset> open_offsets() const { return core_.open_offsets(); }
   GroupDescription describe(const std::string& group) const;
 
   void on_partitions_deleted(const std::vector<TopicPartition>& partitions);

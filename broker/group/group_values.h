@@ -250,6 +250,13 @@ struct GroupOverview {
   bool is_share = false;  // its protocol type is "share", and `offsets` is 0
 };
 
+// An offset that an open transaction would commit.
+struct OpenOffset {
+  std::string group;
+  TopicPartition partition;
+  int64_t offset = -1;
+};
+
 struct GroupDescription {
   struct Member {
     std::string id;

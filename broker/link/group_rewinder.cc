@@ -4,9 +4,8 @@
 
 #include <utility>
 
-#include "broker/group/group_coordinator.h"
 #include "broker/link/broker_orders.h"
-#include "broker/link/tail_readers.h"
+#include "broker/link/offset_rewind.h"
 #include "coord/link/rewind_rules.h"
 #include "protocol/base/topic_name.h"
 
@@ -51,7 +50,7 @@ Async<std::vector<Status>> GroupRewinder::order_rewinds(std::vector<MirrorCut> c
   std::vector<OrderResults> brokers;
   for (const auto& [broker, results] : responses) {
     if (!results) {
-      const Error error{results.code(),
+      const Error error{ErrorCode::COORDINATOR_NOT_AVAILABLE,
                         fmt::format("Its groups must be rewound before its extra records are set "
                                     "aside, but broker {} {}.",
                                     broker.value, results.error().message)};
@@ -67,30 +66,17 @@ Async<std::vector<Status>> GroupRewinder::order_rewinds(std::vector<MirrorCut> c
   co_return statuses;
 }
 
-Async<RewindResults> GroupRewinder::rewind_local(std::vector<MirrorCut> cuts) {
-  // The log is not truncated yet, so every commit is concerned, whatever the clocks say.
-  for (MirrorCut& cut : cuts) cut.at_ms = INT64_MAX;
-  return rewind_local_groups(context_, std::move(cuts));
-}
-
 void GroupRewinder::on_relayed(std::vector<MirrorCut> cuts) {
   const MonoTime now = context_.loop().now();
   const auto is_old = [now](const auto& each) { return now - each.second > kCutLifetime; };
   std::erase_if(unconfirmed_, is_old);
   std::erase_if(applied_, is_old);
   std::erase_if(cuts, [&](const MirrorCut& cut) { return !applied_.emplace(cut, now).second; });
-  if (!cuts.empty()) spawn(scope_, apply_relayed(std::move(cuts)));
-}
-
-Async<NoResult> GroupRewinder::apply_relayed(std::vector<MirrorCut> cuts) {
-  Awaited<CoordinatorLoads> counted(context_.loop());
-  context_.services().get<GroupCoordinator>().loads(counted.callback());
-  const CoordinatorLoads loads = co_await counted;
-  const RewindResults results = co_await rewind_local_groups(context_, cuts);
-  // The next poll repeats the cuts.
-  if (!results.failures.empty() || results.offsets_partitions.size() < loads.active + loads.loading)
-    for (const MirrorCut& cut : cuts) applied_.erase(cut);
-  co_return {};
+  if (cuts.empty()) return;
+  spawn(scope_, rewind_after_truncation(context_, cuts), [this, cuts](bool is_complete) {
+    if (is_complete) return;
+    for (const MirrorCut& cut : cuts) applied_.erase(cut);  // The next poll repeats them.
+  });
 }
 
 std::vector<MirrorCut> GroupRewinder::unconfirmed_cuts(const Link& link) const {

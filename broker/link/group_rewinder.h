@@ -11,7 +11,7 @@
 namespace quokka::links {
 
 // A leader orders the rewind from all brokers before it truncates, so no crash can leave a group
-// behind the cut. LocalMirrors owns it, and it runs on the coordination loop.
+// beyond the cut. LocalMirrors owns it, and it runs on the coordination loop.
 //
 // Release 0.4.0 instead reports its cuts afterwards, and the controller relays them to the
 // coordinators. This class takes part in that too, for rolling upgrades.
@@ -19,11 +19,10 @@ class GroupRewinder {
  public:
   explicit GroupRewinder(NodeContext& context) : context_(context), scope_(context.loop()) {}
 
-  // `done` gets a success once no committed offset of the partition is above the cut. Any thread
-  // may call it.
+  // `done` gets a success once no committed offset of the partition is above the cut. While a
+  // broker runs release 0.4.0, a success only means that no broker has reported a failure. Any
+  // thread may call it.
   void rewind(MirrorCut cut, Function<void(Status)> done);
-  // Obeys the order of a leader.
-  Async<RewindResults> rewind_local(std::vector<MirrorCut> cuts);
   // Applies the cuts that the controller has relayed, in the background.
   void on_relayed(std::vector<MirrorCut> cuts);
   // The recent cuts that a broker of release 0.4.0 has not confirmed. The controller relays them.
@@ -38,7 +37,6 @@ class GroupRewinder {
 
   Async<NoResult> send_batches();
   Async<std::vector<Status>> order_rewinds(std::vector<MirrorCut> cuts);
-  Async<NoResult> apply_relayed(std::vector<MirrorCut> cuts);
 
   NodeContext& context_;
   Batch next_;

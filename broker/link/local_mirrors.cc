@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/link/offset_rewind.h"
 #include "broker/link/offset_writer.h"
 #include "broker/link/source_queries.h"
 #include "broker/link/tail_readers.h"
@@ -172,7 +173,7 @@ Async<OrderResults> LocalMirrors::perform(LinkOrders orders) {
     results.promoted = forgotten_promotions(*stored, marked_);
   if (link) results.cuts = rewinder_.unconfirmed_cuts(*link);
   if (orders.awaits_rewind)
-    results.rewind = co_await rewinder_.rewind_local(orders.cuts);
+    results.rewind = co_await rewind_before_truncation(context_, orders.cuts);
   else
     rewinder_.on_relayed(orders.cuts);
   if (orders.forgets_lost_mirrors)

@@ -255,7 +255,8 @@ Status MirrorLog::truncate_local(RemotePrefix kept, Offset end, WallTime now) co
   return log.truncation().restart_after(kept, now);
 }
 
-Result<Offset> MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& directories) const {
+Result<TailCopy> MirrorLog::set_aside(Offset offset, Offset end,
+                                      LogDirectories& directories) const {
   const TopicPartition& name = replica_->name();
   const auto has_changed = [&] { return facts_of(*replica_).log_end != end || is_sealed(); };
   if (const Status possible = check_can_set_aside(); !possible) return possible.error();
@@ -265,28 +266,36 @@ Result<Offset> MirrorLog::set_aside(Offset offset, Offset end, LogDirectories& d
   const Result<RemotePrefix> kept = truncate_remote(cut, /*is_dry_run=*/true);
   if (!kept) return kept.error();
   if (has_changed()) return role_has_changed(name);
+  TailCopy copy{cut, end, {}};
   if (const Offset local_start = facts_of(*replica_).local_start; local_start < end) {
     const Result<std::string> path = directories.logs().set_aside(
         name, StrayReason::mirror_diverged, std::max(kept->end, local_start));
     if (!path) return path.error();
+    copy.path = *path;
   }
   if (has_changed() || !replica_->control().step_down(kNoLeader, epoch_.next()))
     return role_has_changed(name);
-  return cut;
+  return copy;
 }
 
-Status MirrorLog::truncate(Offset offset, Offset end, LogDirectories& directories,
-                           WallTime now) const {
-  const bool has_records = facts_of(*replica_).log_start < end;
+void MirrorLog::discard(const TailCopy& copy, LogDirectories& directories) const {
+  const MirrorFacts facts = facts_of(*replica_);
+  if (!copy.path.empty() && facts.role.is(RoleState::Role::none, epoch_) &&
+      facts.log_end == copy.end)
+    directories.strays().remove(*replica_->log()->health(), {replica_->name(), copy.path});
+}
+
+Status MirrorLog::truncate(const TailCopy& copy, LogDirectories& directories, WallTime now) const {
+  const bool has_records = facts_of(*replica_).log_start < copy.end;
   // The remote log comes first, because a leader with a shorter log would continue after it.
-  const Result<RemotePrefix> kept = truncate_remote(offset, /*is_dry_run=*/false);
+  const Result<RemotePrefix> kept = truncate_remote(copy.from, /*is_dry_run=*/false);
   if (!kept) return kept.error();
-  if (Status status = truncate_local(*kept, end, now); !status) return status;
+  if (Status status = truncate_local(*kept, copy.end, now); !status) return status;
   if (has_records)
     log_warn(
         "Truncated the mirror {} from offset {} to {} on an operator's command, because it differs "
         "from its source or lacks its oldest records",
-        replica_->name(), end, kept->end);
+        replica_->name(), copy.end, kept->end);
   return directories.upkeep().finish_truncation(replica_->log());
 }
 

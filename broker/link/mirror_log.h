@@ -37,6 +37,13 @@ struct Seal {
   bool needs_era = false;
 };
 
+// The result of MirrorLog::set_aside().
+struct TailCopy {
+  Offset from;  // The log can be truncated to it.
+  Offset end;
+  std::string path;  // of the stray directory, or empty if no local segment has these records
+};
+
 // A view of a replica that this broker leads in one leader epoch. Its methods fail once that has
 // ended. After a seal, only a view that is made later can append or truncate. Any thread may hold a
 // copy.
@@ -68,13 +75,15 @@ class MirrorLog {
   // --- These run on the pool.
   // See read_local_batches().
   Result<std::vector<uint8_t>> read(Offset from, int32_t bytes_max) const;
-  // Copies the records from `offset` on to a stray directory, and returns the offset for
-  // truncate(), which may be lower. The replica then stops leading, and needs a new leader epoch:
-  // an epoch must never have two different records at one offset.
+  // Copies the records from `offset` on to a stray directory, and maybe earlier ones too. The
+  // replica then stops leading, and needs a new leader epoch: an epoch must never have two
+  // different records at one offset.
   // It fails unless the log still ends at `end`.
-  Result<Offset> set_aside(Offset offset, Offset end, LogDirectories& directories) const;
+  Result<TailCopy> set_aside(Offset offset, Offset end, LogDirectories& directories) const;
   // Removes the records that set_aside() has copied. Uploaded ones stay in a superseded manifest.
-  Status truncate(Offset offset, Offset end, LogDirectories& directories, WallTime now) const;
+  Status truncate(const TailCopy& copy, LogDirectories& directories, WallTime now) const;
+  // Removes the copy instead, if the log is unchanged. The next attempt makes another one.
+  void discard(const TailCopy& copy, LogDirectories& directories) const;
 
  private:
   Result<RemotePrefix> truncate_remote(Offset offset, bool is_dry_run) const;

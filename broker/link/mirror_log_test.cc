@@ -256,8 +256,8 @@ TEST_F(MirrorLogTest, AFullDiskStopsTheCopyButNotThePromotion) {
 
 Status remove_tail(const MirrorLog& log, Offset from, Offset end, LogDirectories& directories,
                    WallTime now) {
-  const Result<Offset> cut = log.set_aside(from, end, directories);
-  return cut ? log.truncate(*cut, end, directories, now) : cut.error();
+  const Result<TailCopy> copy = log.set_aside(from, end, directories);
+  return copy ? log.truncate(*copy, directories, now) : copy.error();
 }
 
 TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
@@ -269,6 +269,21 @@ TEST_F(MirrorLogTest, ATruncationKeepsTheRecordsAndEndsTheLeaderEpoch) {
   EXPECT_FALSE(log.append(Offset(3), leader_batches(3, 1, 1), now_).ok());
   EXPECT_TRUE(lead(2).append(Offset(3), leader_batches(3, 1, 2), now_).ok());
   EXPECT_EQ(facts().high_watermark, Offset(4));
+}
+
+TEST_F(MirrorLogTest, ACopyIsDiscardedOnlyWhileTheLogStillHasItsRecords) {
+  LogDirectories& directories = *replicas_.directories;
+  const MirrorLog first = lead(1);
+  ASSERT_TRUE(first.append(Offset(0), leader_batches(0, 5, 1), now_).ok());
+  first.discard(first.set_aside(Offset(3), Offset(5), directories).value(), directories);
+  EXPECT_EQ(replicas_.strays(), 0U);
+  EXPECT_EQ(facts().log_end, Offset(5));
+
+  const MirrorLog second = lead(2);
+  const TailCopy copy = second.set_aside(Offset(3), Offset(5), directories).value();
+  ASSERT_TRUE(second.truncate(copy, directories, now_).ok());
+  second.discard(copy, directories);
+  EXPECT_EQ(replicas_.strays(), 1U);
 }
 
 TEST_F(MirrorLogTest, M7AQueuedTruncationSparesAPromotedLog) {

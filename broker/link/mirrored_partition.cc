@@ -172,7 +172,8 @@ PartitionProgress MirroredPartition::progress(MonoTime now) {
   if (cursor.step() == Step::stopped) return in(PartitionPhase::stopped, cursor.reason());
   if (!stored_stop.empty()) return in(PartitionPhase::stopped, stored_stop);
   if (!is_wanted) return in(PartitionPhase::idle, problem_ ? problem_->message : "");
-  if (is_lasting)
+  // A command is already repairing what has detached the partition.
+  if (is_lasting && (cursor.step() != Step::truncate || !detaches(*problem_)))
     return in(detaches(*problem_) ? PartitionPhase::detached : PartitionPhase::stalled,
               problem_->message);
   if (is_on_trial && cursor.may_append()) return in(PartitionPhase::copying);

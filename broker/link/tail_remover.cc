@@ -35,22 +35,23 @@ Async<Status> TailRemover::remove_tail(Tail tail) {
   // The first rewind finds lasting obstacles before they cost a copy and a leader epoch.
   if (status) status = co_await rewind_groups(tail);
   if (!status) co_return status;
-  const std::function<Result<Offset>()> copy = [tail, &directories] {
+  const std::function<Result<TailCopy>()> set_aside = [tail, &directories] {
     return tail.log.set_aside(tail.from, tail.end, directories);
   };
-  const Result<Offset> cut = co_await run_in(copies_, copy);
-  if (!cut) co_return cut.error();
+  const Result<TailCopy> copy = co_await run_in(copies_, set_aside);
+  if (!copy) co_return copy.error();
   // Groups may have read the extra records during the copy. The replica no longer serves them.
   status = co_await rewind_groups(tail);
-  if (!status) {
-    log_warn("The mirror {} is not truncated yet. {}", tail.log.replica()->name(),
-             status.error().message);
-    co_return status;
-  }
-  const std::function<Status()> truncate = [tail, cut, &directories, &loop = scope_.loop()] {
-    return tail.log.truncate(*cut, tail.end, directories, loop.wall_now());
+  if (!status)
+    log_warn_every(Duration::seconds(10), "The mirror {} is not truncated yet. {}",
+                   tail.log.replica()->name(), status.error().message);
+  const std::function<Status()> finish = [log = tail.log, copy, status, &directories,
+                                          &loop = scope_.loop()] {
+    if (status) return log.truncate(*copy, directories, loop.wall_now());
+    log.discard(*copy, directories);
+    return status;
   };
-  co_return co_await run_in(truncations_, truncate);
+  co_return co_await run_in(truncations_, finish);
 }
 
 Async<Status> TailRemover::rewind_groups(const Tail& tail) {

@@ -51,7 +51,7 @@ struct UnrewoundGroup {
   std::string topic{};
   int32_t partition = 0;
   std::string group{};
-  int32_t error = 0;  // the ErrorCode of the commit
+  int32_t error = 0;  // an ErrorCode
 };
 
 struct RewindResults {

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "protocol/base/guard.h"
+#include "protocol/base/untrusted_text.h"
 
 namespace quokka::links {
 namespace {
@@ -21,20 +22,28 @@ Status check_coordinators(const std::vector<OrderResults>& brokers, int32_t part
     if (!checked.contains(index) && guard_on("L17 coordinators"))
       return Error{ErrorCode::COORDINATOR_NOT_AVAILABLE,
                    fmt::format("Its groups must be rewound before its extra records are set aside, "
-                               "but __consumer_offsets-{} is offline, is loading, or has too few "
-                               "in-sync replicas.",
+                               "but __consumer_offsets-{} is offline, is loading, or cannot "
+                               "replicate or fsync its records.",
                                index)};
   return {};
 }
 
 Error error_of(const UnrewoundGroup& failure, const MirrorCut& cut) {
   const auto code = static_cast<ErrorCode>(failure.error);
+  const std::string group = escape_controls(failure.group);
   const std::string intro =
       fmt::format("Group {} must be rewound to offset {} before the extra records are set aside",
-                  failure.group, cut.offset);
+                  group, cut.offset);
   if (code == ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC)
     return {code, intro + ", but it has members. Stop its consumers."};
-  return {code, fmt::format("{}, but the commit has failed with {}.", intro, name(code))};
+  if (code == ErrorCode::UNSTABLE_OFFSET_COMMIT)
+    return {code, intro +
+                      ", but a consumer or an open transaction is committing its offsets. "
+                      "Stop that application."};
+  return {ErrorCode::COORDINATOR_NOT_AVAILABLE,
+          fmt::format("The offsets of group {} must be checked before the extra records are set "
+                      "aside, but that has failed with {}.",
+                      group, name(code))};
 }
 
 }  // namespace

@@ -2,9 +2,11 @@
 #include <gmock/gmock.h>
 
 #include <future>
+#include <memory>
 #include <string>
 
 #include "integration-tests/clients/group_member.h"
+#include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/links/site_records.h"
 
 namespace quokka::link_tests::rewind {
@@ -73,6 +75,39 @@ TEST(LinkRewindTest, TheTruncationWaitsForAnOfflineCoordinatorAndForAConsumerTha
   for (const char* group : {"a", "b"}) EXPECT_EQ(committed(west, group, "orders").offset, 3);
   EXPECT_EQ(stray_batches(west, leader, "orders").size(), 2U)
       << "Waiting must not repeat the copy.";
+}
+
+TEST(LinkRewindTest, TheTruncationWaitsForATransactionThatWouldCommitAnOffsetBeyondIt) {
+  Site east, west;
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  const auto consumer = make_committed_consumer(west.bootstrap(), "billing", "orders");
+  ASSERT_TRUE(eventually(kWaitMs, [&] {
+    return std::unique_ptr<RdKafka::Message>(consumer->consume(100))->offset() == 4;
+  }));
+  TransactionalClient producer(west.bootstrap(), "billing");
+  producer.begin();
+  producer.send_offsets(*consumer);
+  consumer->close();
+
+  auto reverted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
+  await_problem(west, "open transaction");
+  producer.commit();
+  const ShellResult result = reverted.get();
+  EXPECT_EQ(result.status, 0) << result.output;
+  EXPECT_EQ(committed(west, "billing", "orders").offset, 3);
+}
+
+TEST(LinkRewindTest, AnIdleShareGroupShowsItsRewoundStartOffsetToLinksAndTools) {
+  Site east, west;
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  const std::string group = "kafka-share-groups --group workers ";
+  west.run(group + "--reset-offsets --topic orders --to-latest --execute");
+  const auto starts_at = [](const std::string& offset) {
+    return testing::ContainsRegex("orders +0 +" + offset + " ");
+  };
+  ASSERT_THAT(west.run(group + "--describe"), starts_at("5"));
+  west.run(kRevert);
+  EXPECT_THAT(west.run(group + "--describe"), starts_at("3"));
 }
 
 }  // namespace

@@ -1,13 +1,13 @@
-#include "broker/link/tail_readers.h"
+#include "broker/link/offset_rewind.h"
 
 #include <gtest/gtest.h>
 
 #include <vector>
 
-namespace quokka::links::tail_readers_test {
+namespace quokka::links::offset_rewind_test {
 namespace {
 
-TEST(TailReaders, AGroupGoesBackToTheLowestCutSinceItsCommit) {
+TEST(OffsetRewind, AGroupGoesBackToTheLowestCutSinceItsCommit) {
   const std::vector<MirrorCut> cuts{{"t", 0, 1, 100}, {"t", 0, 3, 300}, {"t", 0, 10, 200}};
   EXPECT_EQ(clamped_offset(cuts, 13, 100), 1);
   EXPECT_EQ(clamped_offset(cuts, 13, 150), 3);
@@ -16,4 +16,4 @@ TEST(TailReaders, AGroupGoesBackToTheLowestCutSinceItsCommit) {
 }
 
 }  // namespace
-}  // namespace quokka::links::tail_readers_test
+}  // namespace quokka::links::offset_rewind_test
