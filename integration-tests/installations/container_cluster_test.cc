@@ -71,6 +71,22 @@ QUOKKA_ZOOKEEPER_PORT=@PORT3@)",
   }
 }
 
+TEST_F(InstallationsTest, TheDevelopmentImageWaitsForALocalZookeeperOnlyForAWhile) {
+  machine.lay_out_image();
+  ASSERT_EQ(machine.run("", {"scripts/package/container/lay-out-development.sh", "@ROOT@"}), 0);
+  machine.start(R"(KAFKA_ZOOKEEPER_CONNECT=127.0.0.1:@PORT3@
+KAFKA_ZOOKEEPER_CONNECTION_TIMEOUT_MS=500
+KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:@PORT1@
+KAFKA_QUOKKA_ADMIN_PORT=-1
+KAFKA_QUOKKA_HEALTH_PORT=-1)",
+                {"@ROOT@/etc/kafka/docker/run"});
+  EXPECT_EQ(machine.process().wait(60'000), 1);
+  const std::string output = machine.process().output();
+  const size_t gave_up = output.find("Starting the broker anyway.");
+  ASSERT_NE(gave_up, std::string::npos) << output;
+  EXPECT_NE(output.find("zookeeper.connect", gave_up), std::string::npos) << output;
+}
+
 TEST_F(InstallationsTest, ThreeContainersReplicateOffsetsThoughAClientWaitsAtTheFirst) {
   std::array<Installation, 2> others;
   for (Installation& each : others) prepare(each);

@@ -94,7 +94,14 @@ start_zookeeper() {
 await_local_zookeeper() {
   [[ ${config[zookeeper.connect]:-} =~ ^(localhost|127\.0\.0\.1):([0-9]+)(/.*)?$ ]] || return 0
   local zookeeper_port=${BASH_REMATCH[2]} deadline=$((SECONDS + 10))
-  while ((SECONDS < deadline)) && [[ $(ask_zookeeper) != *Mode:* ]]; do sleep 0.1; done
+  until [[ $(ask_zookeeper) == *Mode:* ]]; do
+    if ((SECONDS >= deadline)); then
+      note "ZooKeeper on port $zookeeper_port has not responded to srvr for 10 seconds." \
+        "Starting the broker anyway."
+      return 0
+    fi
+    sleep 0.1
+  done
 }
 
 store_cluster_id() {
