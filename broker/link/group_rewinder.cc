@@ -21,6 +21,23 @@ int32_t offsets_partition_count(const ClusterView& view) {
   return topic == nullptr ? 0 : static_cast<int32_t>(topic->partitions.size());
 }
 
+Async<Result<std::vector<OrderResults>>> ask_all(NodeContext& context, BrokerClient& client,
+                                                 const LinkOrders& orders) {
+  const ResultsByBroker responses = co_await send_to_all(context, client, orders);
+  std::vector<OrderResults> brokers;
+  for (const auto& [broker, results] : responses) {
+    if (!results || results->has_failed_fsync)
+      co_return Error{
+          ErrorCode::COORDINATOR_NOT_AVAILABLE,
+          fmt::format("Its groups must be rewound before its extra records are set "
+                      "aside, but broker {} {}.",
+                      broker.value,
+                      results ? "cannot fsync their offsets" : results.error().message)};
+    brokers.push_back(*results);
+  }
+  co_return brokers;
+}
+
 }  // namespace
 
 void GroupRewinder::rewind(MirrorCut cut, Function<void(Status)> done) {
@@ -46,21 +63,17 @@ Async<std::vector<Status>> GroupRewinder::order_rewinds(std::vector<MirrorCut> c
   for (MirrorCut& cut : cuts) cut.at_ms = context_.loop().wall_now().ms;
   const LinkOrders orders{.cuts = cuts, .awaits_rewind = true};
   BrokerClient client = context_.broker_client("link-rewind", kRewindTimeout);
-  const ResultsByBroker responses = co_await send_to_all(context_, client, orders);
-  std::vector<OrderResults> brokers;
-  for (const auto& [broker, results] : responses) {
-    if (!results) {
-      const Error error{ErrorCode::COORDINATOR_NOT_AVAILABLE,
-                        fmt::format("Its groups must be rewound before its extra records are set "
-                                    "aside, but broker {} {}.",
-                                    broker.value, results.error().message)};
-      co_return std::vector<Status>(cuts.size(), error);
-    }
-    brokers.push_back(*results);
-  }
+  const Result<std::vector<OrderResults>> brokers = co_await ask_all(context_, client, orders);
+  if (!brokers) co_return std::vector<Status>(cuts.size(), brokers.error());
   std::vector<Status> statuses =
-      check_rewinds(cuts, brokers, offsets_partition_count(*context_.view().get()));
-  if (!std::ranges::all_of(brokers, &OrderResults::is_current))
+      check_rewinds(cuts, *brokers, offsets_partition_count(*context_.view().get()));
+  if (std::ranges::none_of(statuses, &Status::ok)) co_return statuses;
+  // A power failure could otherwise keep the truncation, which is fsynced, and lose the rewind.
+  // This is an order of its own, because a rewind also writes to the logs of other brokers.
+  const LinkOrders fsync{.awaits_fsync = true};
+  const Result<std::vector<OrderResults>> synced = co_await ask_all(context_, client, fsync);
+  if (!synced) co_return std::vector<Status>(cuts.size(), synced.error());
+  if (!std::ranges::all_of(*brokers, &OrderResults::is_current))
     for (size_t i = 0; i < cuts.size(); ++i)
       if (statuses[i]) unconfirmed_[cuts[i]] = context_.loop().now();
   co_return statuses;

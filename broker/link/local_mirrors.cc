@@ -176,6 +176,10 @@ Async<OrderResults> LocalMirrors::perform(LinkOrders orders) {
     results.rewind = co_await rewind_before_truncation(context_, orders.cuts);
   else
     rewinder_.on_relayed(orders.cuts);
+  if (orders.awaits_fsync) {
+    const bool is_synced = co_await fsync_group_offsets(context_);
+    results.has_failed_fsync = !is_synced;
+  }
   if (orders.forgets_lost_mirrors)
     context_.services().get<LogDirectories>().forget_lost_mirrors(orders.link);
   std::vector<Async<GroupOutcome>> writes;

@@ -28,7 +28,6 @@ class LocalRewind {
   Async<NoResult> rewind_consumer_groups();
   Async<NoResult> rewind_share_groups();
   void check_open_transactions();
-  Async<NoResult> await_fsync();
   const RewindResults& results() const { return results_; }
 
  private:
@@ -151,30 +150,9 @@ Async<NoResult> LocalRewind::rewind_share_group(std::string group) {
   co_return {};
 }
 
-// A power failure could otherwise keep the truncation, which is fsynced, and lose the rewind.
-Async<NoResult> LocalRewind::await_fsync() {
-  const auto offsets_of = [](const PartitionLog& shared) {
-    const StateLock lock(*shared.mutex);
-    return std::pair(shared.log->local().recovery_point(), shared.log->log_end());
-  };
-  const Services& services = context_.services();
-  std::map<int32_t, std::pair<PartitionLogPtr, Offset>> unsynced;
-  for (const int32_t index : std::exchange(results_.offsets_partitions, {}))
-    if (const PartitionPtr replica =
-            services.get<ReplicaTable>().find(kGroupMetadataTopic, PartitionIndex(index)))
-      unsynced[index] = {replica->log(), offsets_of(*replica->log()).second};
-  const MonoTime deadline = context_.loop().now() + kFsyncWait;
-  while (true) {
-    std::erase_if(unsynced, [&](const auto& each) {
-      const bool is_synced = offsets_of(*each.second.first).first >= each.second.second;
-      if (is_synced) results_.offsets_partitions.push_back(each.first);
-      return is_synced;
-    });
-    if (unsynced.empty() || context_.loop().now() > deadline) co_return {};
-    for (const auto& [index, log] : unsynced)
-      services.get<LogDirectories>().upkeep().flush_soon(log.first);
-    co_await pause_for(context_.loop(), kFsyncCheck);
-  }
+bool is_fsynced(const PartitionLog& shared, Offset end) {
+  const StateLock lock(*shared.mutex);
+  return shared.log->local().recovery_point() >= end || shared.log->flusher().fully_flushed();
 }
 
 }  // namespace
@@ -193,8 +171,28 @@ Async<RewindResults> rewind_before_truncation(NodeContext& context, std::vector<
   rewind.check_open_transactions();
   co_await rewind.rewind_consumer_groups();
   co_await rewind.rewind_share_groups();
-  co_await rewind.await_fsync();
   co_return rewind.results();
+}
+
+Async<bool> fsync_group_offsets(NodeContext& context) {
+  const ClusterViewPtr view = context.view().get();
+  std::vector<std::pair<PartitionLogPtr, Offset>> unsynced;
+  for (const std::string_view name : {kGroupMetadataTopic, kShareGroupStateTopic}) {
+    const TopicView* topic = view->topic(name);
+    if (topic == nullptr) continue;
+    for (const PartitionView& each : topic->partitions)
+      if (const PartitionPtr replica =
+              context.services().get<ReplicaTable>().find(name, each.index))
+        unsynced.emplace_back(replica->log(), replica->state().log_end);
+  }
+  const MonoTime deadline = context.loop().now() + kFsyncWait;
+  while (true) {
+    std::erase_if(unsynced, [](const auto& each) { return is_fsynced(*each.first, each.second); });
+    if (unsynced.empty() || context.loop().now() > deadline) co_return unsynced.empty();
+    for (const auto& each : unsynced)
+      context.services().get<LogDirectories>().upkeep().flush_soon(each.first);
+    co_await pause_for(context.loop(), kFsyncCheck);
+  }
 }
 
 Async<bool> rewind_after_truncation(NodeContext& context, std::vector<MirrorCut> cuts) {

@@ -14,6 +14,10 @@ namespace quokka::links {
 // open transaction beyond the cut, because those would undo the change.
 Async<RewindResults> rewind_before_truncation(NodeContext& context, std::vector<MirrorCut> cuts);
 
+// Fsyncs this broker's replicas of __consumer_offsets and __share_group_state. Returns false if
+// that has not succeeded within a few seconds.
+Async<bool> fsync_group_offsets(NodeContext& context);
+
 // Covers the commits that are not newer than their cut. Returns false if it must be repeated.
 Async<bool> rewind_after_truncation(NodeContext& context, std::vector<MirrorCut> cuts);
 

@@ -79,7 +79,7 @@ FIELDS(ActiveGroup, RAW_FIELD(group), FIELD(topics))
 FIELDS(TailSurvey, FIELD(tails), FIELD(groups), FIELD(lacks_groups))
 FIELDS(LinkOrders, FIELD(link), FIELD(revision), FIELD(wants_progress), FIELD(seals),
        FIELD(realigned), FIELD(groups), FIELD(candidate), FIELD(cuts), FIELD(forks),
-       FIELD(forgets_lost_mirrors), FIELD(realignment), FIELD(awaits_rewind))
+       FIELD(forgets_lost_mirrors), FIELD(realignment), FIELD(awaits_rewind), FIELD(awaits_fsync))
 FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
        FIELD(high_watermark), FIELD(source_end), FIELD(lag_records), FIELD(lag_ms),
        FIELD(silent_ms), FIELD(problem), FIELD(sealed_at), FIELD(aborted), FIELD(has_caught_up),
@@ -89,7 +89,7 @@ FIELDS(PartitionProgress, FIELD(partition), FIELD(leader_epoch), FIELD(phase),
 FIELDS(MirrorProgress, FIELD(mirror), FIELD(attempt), FIELD(partitions))
 FIELDS(OrderResults, FIELD(revision), FIELD(mirrors), FIELD(promoted), FIELD(kept_groups),
        FIELD(failed_groups), FIELD(connection_error), FIELD(cuts), FIELD(survey),
-       FIELD(overtaken_groups), FIELD(is_current), FIELD(rewind))
+       FIELD(overtaken_groups), FIELD(is_current), FIELD(rewind), FIELD(has_failed_fsync))
 FIELDS(Protection, FIELD(risk), FIELD(age_ms), FIELD(reason))
 FIELDS(LinkGap, FIELD(kind), FIELD(topic), FIELD(cause), FIELD(advice))
 FIELDS(MirrorReport, FIELD(topic), FIELD(source_topic), FIELD(id), FIELD(topic_id),

@@ -105,6 +105,7 @@ struct LinkOrders {
   // The leader of `cuts` sends this order itself, and waits for OrderResults::rewind. Otherwise the
   // controller relays cuts that are in the past, and the broker applies them in the background.
   bool awaits_rewind = false;
+  bool awaits_fsync = false;  // of the broker's replicas of the topics that store group offsets
 };
 
 enum class PartitionPhase {
@@ -170,6 +171,7 @@ struct OrderResults {
   std::vector<int32_t> overtaken_groups{};  // the kept groups that are further in the source
   bool is_current = false;                  // The broker runs a release after 0.4.0.
   RewindResults rewind{};
+  bool has_failed_fsync = false;
 };
 
 }  // namespace quokka::links

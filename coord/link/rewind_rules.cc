@@ -23,7 +23,7 @@ Status check_coordinators(const std::vector<OrderResults>& brokers, int32_t part
       return Error{ErrorCode::COORDINATOR_NOT_AVAILABLE,
                    fmt::format("Its groups must be rewound before its extra records are set aside, "
                                "but __consumer_offsets-{} is offline, is loading, or cannot "
-                               "replicate or fsync its records.",
+                               "replicate its records.",
                                index)};
   return {};
 }
@@ -39,7 +39,7 @@ Error error_of(const UnrewoundGroup& failure, const MirrorCut& cut) {
   if (code == ErrorCode::UNSTABLE_OFFSET_COMMIT)
     return {code, intro +
                       ", but a consumer or an open transaction is committing its offsets. "
-                      "Stop that application."};
+                      "Stop that application. Its transaction ends after transaction.timeout.ms."};
   return {ErrorCode::COORDINATOR_NOT_AVAILABLE,
           fmt::format("The offsets of group {} must be checked before the extra records are set "
                       "aside, but that has failed with {}.",

@@ -8,6 +8,7 @@
 #include "integration-tests/clients/group_member.h"
 #include "integration-tests/clients/transactional_client.h"
 #include "integration-tests/links/site_records.h"
+#include "integration-tests/queues/share_client.h"
 
 namespace quokka::link_tests::rewind {
 namespace {
@@ -108,6 +109,27 @@ TEST(LinkRewindTest, AnIdleShareGroupShowsItsRewoundStartOffsetToLinksAndTools) 
   ASSERT_THAT(west.run(group + "--describe"), starts_at("5"));
   west.run(kRevert);
   EXPECT_THAT(west.run(group + "--describe"), starts_at("3"));
+}
+
+TEST(LinkRewindTest, AShareGroupGetsTheRecordsThatReplaceAcknowledgedOnesAboveItsStartOffset) {
+  Site east, west;
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  set_group_configs(west.servers(), "workers", {{"share.auto.offset.reset", "earliest"}});
+  {
+    ShareClient member(west.bootstrap(), "workers", {"orders", PartitionIndex(0)});
+    member.join();
+    for (const ShareClient::Record& record : member.take(5)) {
+      const QueueAck ack = record.value == "v1" ? QueueAck::release : QueueAck::accept;
+      ASSERT_EQ(member.acknowledge(record.offset, ack), ErrorCode::NONE);
+    }
+    member.leave();
+  }
+  west.run(kRevert);
+  ShareClient member(west.bootstrap(), "workers", {"orders", PartitionIndex(0)});
+  member.join();
+  Texts values;
+  for (const ShareClient::Record& record : member.take(5)) values.push_back(record.value);
+  EXPECT_THAT(values, testing::ElementsAre("v1", "real0", "real1", "real2", "real3"));
 }
 
 }  // namespace

@@ -88,11 +88,15 @@ Status SharePartition::refresh() {
     replica_.reset();
     return error;
   }
-  // Locks survive a new epoch of the same leader, but not another leader in between.
-  if (replica != replica_ || offsets->leader_epoch > offsets_.leader_epoch.next())
-    unload({ErrorCode::NOT_LEADER_OR_FOLLOWER, {}});
-  if (replica != replica_ || offsets->leader_epoch != offsets_.leader_epoch)
-    epoch_history_ = epoch_history_of(epochs_of(*replica->log()));
+  if (replica != replica_ || offsets->leader_epoch != offsets_.leader_epoch) {
+    LeaderEpochs epochs = epochs_of(*replica->log());
+    // Locks survive a new epoch of the same leader, but not another leader in between, nor the
+    // truncation of a mirror by its leader. The load then compares the state with the log.
+    if (replica != replica_ || offsets->leader_epoch > offsets_.leader_epoch.next() ||
+        end_of_shared_history(epoch_history_, epochs, offsets->log_end) < offsets_.log_end)
+      unload({ErrorCode::NOT_LEADER_OR_FOLLOWER, {}});
+    epoch_history_ = epoch_history_of(std::move(epochs));
+  }
   replica_ = std::move(replica);
   offsets_ = *offsets;
   config_ = ports_.configs.of(key_.group);
