@@ -32,7 +32,7 @@ Async<Result<std::vector<OrderResults>>> ask_all(NodeContext& context, BrokerCli
           fmt::format("Its groups must be rewound before its extra records are set "
                       "aside, but broker {} {}.",
                       broker.value,
-                      results ? "cannot fsync their offsets" : results.error().message)};
+                      results ? "has not fsynced their offsets yet" : results.error().message)};
     brokers.push_back(*results);
   }
   co_return brokers;
