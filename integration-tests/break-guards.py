@@ -2,7 +2,7 @@
 """break-guards.py [--simulation] [GUARD ...]: switches the guards of hazards off, one after another, and says which turn a test red.
 
 A guard is what stands behind guard_on("H4 a") in the code (protocol/base/guard.h). The tests that guards.py names for it must turn red when it is off: fail,
-crash or hang. They must pass when it is on. With --simulation the simulation runs from seed 1 on until a violation, SEEDS=1000 in the environment at
+crash or hang. They must pass when it is on. With --simulation the simulation runs from seed 1 on until a violation, SEEDS=5000 in the environment at
 most. A GUARD may be a row's of hazards.md: `H14` is `H14 a` to `H14 d`. `make broken-guards` builds the programs, which need the switches, and runs this.
 With --names, which `make tidy` uses, it only checks that guards.py lists the guards of the code.
 
@@ -80,7 +80,7 @@ def unit_test(entry: tuple[str, str, str]) -> Seen:
 # --- The simulation
 
 def simulate(guard: str) -> Seen:
-    begin, seeds_max = time.monotonic(), int(os.environ.get("SEEDS", "1000"))
+    begin, seeds_max = time.monotonic(), int(os.environ.get("SEEDS", "5000"))
     for first in range(1, seeds_max + 1, SEEDS_A_RUN):
         out = subprocess.run([SIMULATE, f"{first}-{min(first + SEEDS_A_RUN - 1, seeds_max)}"], capture_output=True, text=True,
                              env={**os.environ, SWITCH: guard}, check=False).stdout
