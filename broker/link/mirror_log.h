@@ -82,7 +82,7 @@ class MirrorLog {
   Result<TailCopy> set_aside(Offset offset, Offset end, LogDirectories& directories) const;
   // Removes the records that set_aside() has copied. Uploaded ones stay in a superseded manifest.
   Status truncate(const TailCopy& copy, LogDirectories& directories, WallTime now) const;
-  // Removes the copy instead, if the log is unchanged. The next attempt makes another one.
+  // Deletes the stray directory of an abandoned attempt, provided that the log is unchanged.
   void discard(const TailCopy& copy, LogDirectories& directories) const;
 
  private:

@@ -75,7 +75,7 @@ OffsetCommit LocalRewind::rewinding_commit(const std::string& group,
   OffsetCommit commit;
   commit.group = group;
   for (const FetchedOffset& each : offsets) {
-    // The commit keeps its time and mark, which decide whether the link may replace it.
+    // The old timestamp and `is_copied` stay, as they decide whether the link may replace it.
     const int64_t committed_ms = each.committed_at.value_or(WallTime()).ms;
     const int64_t offset = lowered(each.partition, each.offset, committed_ms);
     if (offset < each.offset)
@@ -164,7 +164,7 @@ int64_t clamped_offset(const std::vector<MirrorCut>& cuts, int64_t offset, int64
 }
 
 Async<RewindResults> rewind_before_truncation(NodeContext& context, std::vector<MirrorCut> cuts) {
-  // Every commit precedes the truncation, whatever the clocks say.
+  // The truncation has not happened yet, so the cuts apply to commits with any timestamp.
   for (MirrorCut& cut : cuts) cut.at_ms = INT64_MAX;
   LocalRewind rewind(context, cuts);
   co_await rewind.list_groups();
