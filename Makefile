@@ -402,7 +402,7 @@ PRELOAD_LIBRARIES := $(patsubst integration-tests/faults/preload/%.cc,$(OUT)/int
 $(PRELOAD_LIBRARIES): $(OUT)/integration-tests/faults/%.so: integration-tests/faults/preload/%.cc $(OUT)/compile-flags
 	@mkdir -p $(@D)
 	@echo "link  $@"; $(CXX) -std=c++20 -O1 -Wall -Wextra -Wconversion -Wshadow -shared -fPIC -o $@ $<
-$(OUT)/integration-tests/faults/integration-tests $(OUT)/integration-tests/situations/integration-tests: $(PRELOAD_LIBRARIES)
+$(patsubst %,$(OUT)/integration-tests/%/integration-tests,faults links situations): $(PRELOAD_LIBRARIES)
 FAULT_MATRIX := $(OUT)/integration-tests/faults/matrix
 $(FAULT_MATRIX): $(OUT)/integration-tests/faults/main.o $(call archives,$(ROOMS))
 	$(LINK) $(LIBS) -lrdkafka++ -lrdkafka -lgtest

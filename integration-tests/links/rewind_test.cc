@@ -1,12 +1,15 @@
 // A group that the link does not copy goes back to the point where a mirror is truncated.
 #include <gmock/gmock.h>
 
+#include <filesystem>
+#include <fstream>
 #include <future>
 #include <memory>
 #include <string>
 
 #include "integration-tests/clients/group_member.h"
 #include "integration-tests/clients/transactional_client.h"
+#include "integration-tests/faults/preload_path.h"
 #include "integration-tests/links/site_records.h"
 #include "integration-tests/queues/share_client.h"
 
@@ -32,7 +35,29 @@ void await_problem(const Site& site, const std::string& text) {
   });
 }
 
-TEST(LinkRewindTest, ACrashRightAfterTheTruncationLeavesNoGroupBehindIt) {
+// Restarts a broker with a disk whose writes block if their path contains `path_part`.
+class HangingWrites {
+ public:
+  HangingWrites(Site& site, int broker, std::string path_part)
+      : flag_(site.servers().directory() + "/hangs"), path_part_(std::move(path_part)) {
+    site.restart_broker(
+        broker, {{"LD_PRELOAD", preload_path("hanging_writes")}, {"HANGING_WRITES", flag_}});
+  }
+
+  void begin() const { std::ofstream(flag_) << path_part_; }
+  bool await_write() const {
+    return eventually(kWaitMs, [&] { return std::filesystem::exists(flag_ + ".blocked"); });
+  }
+  void end() const { std::filesystem::remove(flag_); }
+
+ private:
+  std::string flag_, path_part_;
+};
+
+// The copy of the extra records has this suffix until it is complete.
+constexpr const char* kPartialCopy = "-delete/";
+
+TEST(LinkRewindTest, ACrashRightAfterTheTruncationLeavesNoGroupBeyondIt) {
   Site east, west;
   ASSERT_NO_FATAL_FAILURE(diverge(east, west));
   commit(west, "ahead", "orders", {5});
@@ -47,6 +72,85 @@ TEST(LinkRewindTest, ACrashRightAfterTheTruncationLeavesNoGroupBehindIt) {
   EXPECT_TRUE(becomes_identical(east, west, "orders"));
   EXPECT_EQ(committed(west, "ahead", "orders").offset, 3);
   EXPECT_EQ(committed(west, "behind", "orders").offset, 2);
+}
+
+TEST(LinkRewindTest, TheRewindIsFsyncedBeforeTheTruncation) {
+  Site east, west;
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  commit(west, "ahead", "orders", {5});
+  // The broker kills itself at the next fsync of a segment that has group offsets.
+  west.restart_broker(1, {{"LD_PRELOAD", preload_path("failing_calls")},
+                          {"FAULT_CALLS", "kill sync __consumer_offsets-0/0 1"}});
+  auto interrupted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
+  ASSERT_TRUE(
+      eventually(kWaitMs, [&] { return west.logs().find("fault: sync") != std::string::npos; }));
+  EXPECT_EQ(batches_of(west, 1, "orders").size(), 5U);
+  EXPECT_THAT(west.logs(), testing::Not(testing::HasSubstr("Truncated the mirror")));
+
+  west.servers().kill_broker(1);
+  west.start_broker(1);
+  if (interrupted.get().status != 0) west.run(kRevert);
+  EXPECT_TRUE(becomes_identical(east, west, "orders"));
+  EXPECT_EQ(committed(west, "ahead", "orders").offset, 3);
+}
+
+TEST(LinkRewindTest, AGroupThatCommitsDuringTheCopyIsRewoundToo) {
+  Site east, west;
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  commit(west, "late", "orders", {2});
+  const HangingWrites copy(west, 1, kPartialCopy);
+  copy.begin();
+  auto reverted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
+  ASSERT_TRUE(copy.await_write());
+  commit(west, "late", "orders", {5});
+  copy.end();
+
+  const ShellResult result = reverted.get();
+  EXPECT_EQ(result.status, 0) << result.output;
+  EXPECT_EQ(committed(west, "late", "orders").offset, 3);
+}
+
+TEST(LinkRewindTest, AConsumerThatJoinsDuringTheCopyDelaysTheTruncationAndLeavesNoSecondCopy) {
+  Site east, west;
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  commit(west, "late", "orders", {2});
+  const HangingWrites copy(west, 1, kPartialCopy);
+  copy.begin();
+  auto reverted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
+  ASSERT_TRUE(copy.await_write());
+  {
+    const GroupMember member(west.bootstrap(), "late", "orders");
+    ASSERT_TRUE(gets_offset(west, "late", "orders", {5}));
+    copy.end();
+    await_problem(west, "Group late must be rewound to offset 3");
+    EXPECT_EQ(bounds_of(west, "orders"), Bounds(0, 5));
+  }
+  const ShellResult result = reverted.get();
+  EXPECT_EQ(result.status, 0) << result.output;
+  EXPECT_EQ(committed(west, "late", "orders").offset, 3);
+  EXPECT_EQ(stray_batches(west, 1, "orders").size(), 2U);
+}
+
+// The coordinator shows the lower offset before its follower has it. An attempt that trusted it
+// would find nothing to rewind, and a failover would then bring the old offset back.
+TEST(LinkRewindTest, TheTruncationWaitsUntilTheRewindIsReplicated) {
+  Site east, west(2, {{"replica.lag.time.max.ms", "600000"},
+                      {"quokka.failover.silence.ms", "-1"},
+                      {"offsets.commit.timeout.ms", "1000"}});
+  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
+  commit(west, "ahead", "orders", {5});
+  const int follower = 3 - west.leader_of("__consumer_offsets");
+  const HangingWrites replication(west, follower, "__consumer_offsets-0/0");
+  for (const char* topic : {"orders", "__consumer_offsets"}) west.await_in_sync(topic);
+  replication.begin();
+  auto reverted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
+  await_problem(west, "cannot replicate its records");
+  EXPECT_EQ(bounds_of(west, "orders"), Bounds(0, 5));
+  replication.end();
+
+  const ShellResult result = reverted.get();
+  EXPECT_EQ(result.status, 0) << result.output;
+  EXPECT_EQ(committed(west, "ahead", "orders").offset, 3);
 }
 
 TEST(LinkRewindTest, TheTruncationWaitsForAnOfflineCoordinatorAndForAConsumerThatJoinsLate) {

@@ -143,9 +143,10 @@ void Site::start_broker(int id, const BrokerKeys& keys) {
   servers_.wait_until_ready(id);
 }
 
-void Site::restart_broker(int id) {
+void Site::restart_broker(int id, const Child::Variables& variables) {
   if (servers_.stop_broker(id) != 0) throw std::runtime_error(servers_.broker(id).last_lines());
-  start_broker(id);
+  servers_.start_broker(id, {}, variables);
+  servers_.wait_until_ready(id);
 }
 
 std::string Site::logs() {

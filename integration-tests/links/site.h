@@ -52,7 +52,8 @@ class Site {
   int leader_of(const std::string& topic, int32_t partition = 0);
   void await_in_sync(const std::string& topic);
   void start_broker(int id, const BrokerKeys& keys = {});
-  void restart_broker(int id);
+  // The environment `variables` hold until the broker stops.
+  void restart_broker(int id, const Child::Variables& variables = {});
   // The output of all brokers.
   std::string logs();
 

@@ -83,5 +83,42 @@ TEST(RollingUpgrade, ALinkGoesOnWithTheOffsetsThatItHasCopied) {
   EXPECT_EQ(write(west, "orders"), bounds_of(east, "orders").second);
 }
 
+TEST(RollingUpgrade, EachReleaseRewindsItsGroupsWhenTheOtherTruncatesAMirror) {
+  const char* previous = std::getenv("QUOKKA_PREVIOUS_BIN");
+  if (previous == nullptr) GTEST_SKIP() << "make upgrade-test builds the previous release";
+  const std::string current = built_programs_directory();
+  // The broker that keeps running is the controller, which relays the cuts.
+  for (const auto& [controller, other] :
+       {std::pair<std::string, std::string>(current, previous), {previous, current}}) {
+    SCOPED_TRACE("The controller runs " + controller);
+    setenv("QUOKKA_BIN", controller.c_str(), 1);
+    link_tests::Site east(2, {{"offsets.topic.num.partitions", "2"}});
+    setenv("QUOKKA_BIN", other.c_str(), 1);
+    east.restart_broker(3 - east.znodes().controller());
+    setenv("QUOKKA_BIN", current.c_str(), 1);
+    link_tests::Site west;
+
+    east.create_topic("orders", 2);
+    for (const int32_t partition : {0, 1}) write_numbered(east, "orders", "v", 3, partition);
+    west.link_from(east, "orders");
+    for (const int32_t partition : {0, 1}) ASSERT_TRUE(reaches(west, "orders", {0, 3}, partition));
+    west.run("link failover --name orders --execute --wait --timeout 60");
+    for (const int32_t partition : {0, 1}) {
+      write_numbered(east, "orders", "uncopied", 2, partition);
+      write_numbered(west, "orders", "new", 4, partition);
+      for (const char* group : {"a", "b"}) commit(east, group, "orders", {5}, partition);
+    }
+    for (const char* topic : {"orders", "__consumer_offsets"})
+      ASSERT_NE(east.leader_of(topic, 0), east.leader_of(topic, 1));
+
+    east.run(
+        "link reverse --name orders --execute --wait --timeout 120 --source-bootstrap-server " +
+        west.bootstrap());
+    for (const int32_t partition : {0, 1})
+      for (const char* group : {"a", "b"})
+        EXPECT_TRUE(gets_offset(east, group, "orders", {3}, partition));
+  }
+}
+
 }  // namespace
 }  // namespace quokka
