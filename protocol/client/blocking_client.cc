@@ -66,6 +66,9 @@ Result<BlockingConnection*> BlockingClient::any_broker() {
     if (connection->is_open()) return connection.get();
   }
   std::vector<HostPort> candidates = settings_.servers;
+  // A broker that has too many connections completes the handshake and then closes the connection, so the next server goes first.
+  if (bootstrap_ != nullptr)
+    std::rotate(candidates.begin(), std::find(candidates.rbegin(), candidates.rend(), bootstrap_->address()).base(), candidates.end());
   for (const auto& [id, address] : addresses_) candidates.push_back(address);
   std::vector<std::pair<HostPort, Error>> failures;
   // Each server first gets a short timeout. One that exceeds it goes to the end of the list, and then gets the whole request timeout.
