@@ -44,7 +44,9 @@ build() {
   if [ -t 1 ]; then printf '\r\e[K'; fi
 }
 
-if is_built; then
+if [ -x "${QUOKKA_BIN:-/nonexistent}/quokka-broker" ]; then
+  echo "$PROGRAM: using the programs in $QUOKKA_BIN"
+elif is_built; then
   echo "$PROGRAM: using the programs in build/release"
 elif [ ! -e build/release/quokka-broker ] && installed=$(command -v quokka-broker); then
   QUOKKA_BIN=$(dirname "$installed")
