@@ -128,7 +128,7 @@ TEST(LinkRewindTest, AConsumerThatJoinsDuringTheCopyDelaysTheTruncationAndLeaves
   const ShellResult result = reverted.get();
   EXPECT_EQ(result.status, 0) << result.output;
   EXPECT_EQ(committed(west, "late", "orders").offset, 3);
-  EXPECT_EQ(stray_batches(west, 1, "orders").size(), 2U);
+  EXPECT_EQ(stray_batches(west, 1, "orders").size(), 2U) << "One copy has two batches.";
 }
 
 // The coordinator shows the lower offset before its follower has it. An attempt that trusted it

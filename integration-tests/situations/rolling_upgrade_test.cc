@@ -87,7 +87,7 @@ TEST(RollingUpgrade, EachReleaseRewindsItsGroupsWhenTheOtherTruncatesAMirror) {
   const char* previous = std::getenv("QUOKKA_PREVIOUS_BIN");
   if (previous == nullptr) GTEST_SKIP() << "make upgrade-test builds the previous release";
   const std::string current = built_programs_directory();
-  // The broker that keeps running is the controller, which relays the cuts.
+  // The broker that keeps running is the controller, which tells all brokers of a truncation.
   for (const auto& [controller, other] :
        {std::pair<std::string, std::string>(current, previous), {previous, current}}) {
     SCOPED_TRACE("The controller runs " + controller);
@@ -108,6 +108,7 @@ TEST(RollingUpgrade, EachReleaseRewindsItsGroupsWhenTheOtherTruncatesAMirror) {
       write_numbered(west, "orders", "new", 4, partition);
       for (const char* group : {"a", "b"}) commit(east, group, "orders", {5}, partition);
     }
+    // Groups "a" and "b" hash to different partitions, so each release coordinates one of them.
     for (const char* topic : {"orders", "__consumer_offsets"})
       ASSERT_NE(east.leader_of(topic, 0), east.leader_of(topic, 1));
 
