@@ -36,7 +36,9 @@ bool admit_broker(const HandledApi& api, Call& call, const Authorizer& authorize
     call.count_as_inter_broker();
     peer.is_screened = false;
   }
-  return !peer.is_screened || work_class_of(api.key) == WorkClass::handshake;
+  if (!peer.is_screened || work_class_of(api.key) == WorkClass::handshake) return true;
+  peer.is_screened = !is_exempt_from_connection_limits(call, authorizer);
+  return !peer.is_screened;
 }
 
 bool waits_for_coordinator(ApiKey key) {
@@ -92,7 +94,7 @@ void Dispatch::on_call(CallPtr call) {
   const HandledApi* api = find_handled_api(call->api_key());
   if (const auto why = refusal(api, *call)) return call->close(*why);
   if (!admit_broker(*api, *call, services_.get<const Authorizer>()))
-    return call->close("this broker has reached max.connections or its limit of open files, and accepts only other brokers");
+    return call->close("the broker has reached max.connections or its limit of open files, and accepts only other brokers");
   if (!late_requests_.admit(*call)) return call->close(kRequestMayBeLate);
   const auto key = static_cast<ApiKey>(call->api_key());
   if (!LateRequests::may_precede_change(*call, subject_changed_at(key, services_))) return handle(*api, std::move(call));

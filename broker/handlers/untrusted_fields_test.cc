@@ -68,6 +68,23 @@ TEST_F(UntrustedFieldsTest, OnlyInterBrokerRequestsWithClusterActionAreExemptFro
   }
 }
 
+TEST_F(UntrustedFieldsTest, AConnectionBeyondALimitNeedsABrokersClientIdAndClusterAction) {
+  start(true);
+  const auto is_kept = [&](const std::string& client_id, bool may_be_broker = true) {
+    CallUnderTest request(cluster_.loop, ProduceRequest(), 9);
+    request.outcome().client_id = client_id;
+    const CallPtr call = request.take();
+    call->peer().may_be_broker = may_be_broker;
+    return is_exempt_from_connection_limits(*call, *broker_->authorizer);
+  };
+  EXPECT_FALSE(is_kept("broker-12-dead-letters"));
+  allow_cluster_action();
+  EXPECT_TRUE(is_kept("broker-12-dead-letters"));
+  EXPECT_FALSE(is_kept("broker-12-dead-letters", false));
+  for (const char* id : {"", "broker-", "broker--x", "broker-12", "broker-12x", "broker-gateway"})
+    EXPECT_FALSE(is_kept(id)) << id;
+}
+
 TEST_F(UntrustedFieldsTest, TheClientIdOfABrokerIsThrottled) {
   start(false);
   broker_->quotas.set(*znode_of({{"user", "ANONYMOUS"}}), {{"producer_byte_rate", "0"}});

@@ -242,8 +242,9 @@ void OwnCauses::add_clients(const Question& question, Problems& found) const {
   const WallTime now = context_.loop().wall_now();
   for (const Refusals::Noted& each : context_.services().get<Refusals>().all()) {
     const Refusal& refusal = each.refusal;
-    const RefusedClient facts{refusal.address, refusal.principal, refusal.client_id, refusal.cause,
-                              refusal.advice,  each.first,        each.last,         each.times};
+    const RefusedClient facts{refusal.address, refusal.principal, refusal.client_id,
+                              refusal.cause,   refusal.advice,    each.first,
+                              each.last,       each.times,        self_};
     const bool is_wanted = question.client ? is_meant(*question.client, facts)
                                            : now.ms - each.last.ms < kRefusedLately.to_millis();
     if (is_wanted) found.push_back(quokka::explain(facts));

@@ -564,6 +564,7 @@ void Connection::depart() {
       case Outcome::Kind::close:
         state_.on_close_requested();
         close_reason_ = std::move(slot.outcome->why);
+        closed_client_id_ = exchange.head.client_id.substr(0, ClientAccounts::kClientIdBytesMax);
         break;
       case Outcome::Kind::nothing:
         if (exchange.head.api_key == kProduceKey) has_sent_acks_0_ = true;
@@ -581,6 +582,7 @@ void Connection::depart() {
         if (slot.outcome->why.empty()) break;
         state_.on_close_requested();
         close_reason_ = std::move(slot.outcome->why);
+        closed_client_id_ = exchange.head.client_id.substr(0, ClientAccounts::kClientIdBytesMax);
         break;
       }
     }
@@ -646,7 +648,7 @@ void Connection::on_all_sent() {
     if (authentication_ && !authentication_->is_complete()) lane_.server.connections->on_authentication_failed(peer_->listener);
     if (close_reason_ != kControllerMustRetry && close_reason_ != kRequestMayBeLate && close_reason_ != kMetadataIsStale &&
         close_reason_ != kRequestWasDropped)
-      lane_.server.note_refusal({peer_->address, peer_->principal, "", "Its connection was closed: " + close_reason_ + ".", ""});
+      lane_.server.note_refusal({peer_->address, peer_->principal, closed_client_id_, "Its connection was closed: " + close_reason_ + ".", ""});
     close(close_reason_);
   } else if (order_.size() == 0 && !state_.reads_requests()) {
     close(peer_closed_at_ ? "the peer closed" : "the broker or its listener stops");

@@ -185,6 +185,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   ConnectionState state_;
   std::string close_reason_;                // while state_.is_closing()
+  std::string closed_client_id_;            // of the request that has caused that
   std::optional<MonoTime> peer_closed_at_;  // the peer sends no more since then; it may still read answers
   MonoTime last_active_{};                  // bytes were read or sent
 

@@ -150,6 +150,13 @@ int64_t ConnectionLimits::total() const {
   return total_;
 }
 
+std::string ConnectionLimits::dominant_address() const {
+  MutexLock lock(mutex_);
+  const auto most =
+      std::ranges::max_element(by_address_, {}, [](const auto& each) { return each.second; });
+  return most != by_address_.end() && int64_t{most->second} * 4 >= total_ ? most->first : "";
+}
+
 void ConnectionLimits::collect(MetricSink& sink, MonoTime now) {
   MutexLock lock(mutex_);
   sink.gauge("kafka_server_socket_server_metrics", "connection_count", {},

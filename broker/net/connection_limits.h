@@ -76,6 +76,8 @@ class ConnectionLimits : public std::enable_shared_from_this<ConnectionLimits> {
   void set_ip_rate(const std::optional<std::string>& address, std::optional<int32_t> per_second) EXCLUDES(mutex_);
 
   int64_t total() const EXCLUDES(mutex_);
+  // The address with the most connections, or "" if none has a quarter of them. This visits all addresses.
+  std::string dominant_address() const EXCLUDES(mutex_);
   void collect(MetricSink& sink, MonoTime now) EXCLUDES(mutex_);
 
  private:

@@ -177,6 +177,18 @@ bool Listener::make_room() const {
   return closed.has_value();
 }
 
+// The clients that wait or are rejected are usually not the cause, so this records who holds the connections.
+void Listener::note_limit_reached(const std::string& limit) {
+  if (home_.loop.now() < notes_limit_again_at_) return;
+  notes_limit_again_at_ = home_.loop.now() + Duration::seconds(1);
+  const std::string address = limits_->dominant_address();
+  const std::string cause = "Listener " + settings_.name + " could not serve new clients, because the broker had reached " + limit + ". ";
+  if (address.empty()) return home_.server.note_refusal({"", "", "", cause + "No address held a quarter of the connections.", "Raise that limit, or add brokers."});
+  home_.server.note_refusal({address, "", "", cause + "This address held the most connections, and at least a quarter of them.",
+                             "If an application there leaks connections, restart it, and set max.connections.per.ip to contain the next leak. "
+                             "Otherwise raise the limit."});
+}
+
 // True once max.connections has kept new connections waiting for so long that a broker among them must get its chance.
 bool Listener::has_waited_for_room(Socket& socket) {
   if (!may_screen() || logins_->is_full(settings_.name)) return false;
@@ -201,6 +213,7 @@ void Listener::accept_some(Socket& socket) {
       if (!has_backlog(socket.acceptor.native_handle())) return wait(socket);
       if (screened_->is_full(settings_.name) && !screened_->close_oldest(settings_.name, home_.loop.now())) return pause_for_limit(socket, kRetry);
       is_screened = is_full && !make_room();
+      if (is_screened && limits_->is_full(settings_.name)) note_limit_reached("max.connections");
       if (is_screened && !has_waited_for_room(socket)) return pause_for_limit(socket, kRetry);
     }
     if (accepts_again_at_ > MonoTime())
@@ -272,6 +285,7 @@ int Listener::accept_one(Socket& socket, bool is_screened) {
                     "Connection from {} on {} refused{}: Too many open files. Of the {} file descriptors, those that are free are reserved for "
                     "logs. Raise the limit (ulimit -n) or close idle clients",
                     address.text, settings_.name, may_screen() ? ", unless it is a broker's" : "", server_.open_files_max);
+    note_limit_reached("its limit of open files (ulimit -n)");
     if (!may_screen() || is_beyond_share(fd.get(), true)) return 0;
     is_screened = true;
   }

@@ -54,6 +54,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   bool may_screen() const { return is_shared_with_brokers() && limits_->has_room_for_extra(); }
   bool has_waited_for_room(Socket& socket);
   bool make_room() const;
+  void note_limit_reached(const std::string& limit);
   std::shared_ptr<void> await_login(const Peer& peer, Loop& loop, std::shared_ptr<std::weak_ptr<Connection>> connection) const;
   int accept_one(Socket& socket, bool is_screened);
   void start_connection(Descriptor fd, bool is_v6, ConnectionLimits::Place place, std::shared_ptr<Peer> peer);
@@ -74,6 +75,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   uint16_t port_ = 0;
   size_t next_lane_ = 0;
   bool started_ = false, stopped_ = false;
+  MonoTime notes_limit_again_at_{};
   MonoTime accepts_again_at_{};  // max.connection.creation.rate is reached until then
   std::shared_ptr<size_t> closing_later_ = std::make_shared<size_t>(0);
   ListenerSettings told_;

@@ -1,6 +1,7 @@
 #include "broker/security/quota_exemption.h"
 
 #include <algorithm>
+#include <string_view>
 
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/offset_for_leader_epoch.h"
@@ -40,15 +41,31 @@ bool is_inter_broker_request(Call& call, bool is_api_of_brokers) {
   }
 }
 
-}  // namespace
+// The client ids of brokers begin with "broker-<id>-".
+bool is_client_id_of_a_broker(std::string_view id) {
+  constexpr std::string_view kPrefix = "broker-";
+  const size_t end = id.find_first_not_of("0123456789", kPrefix.size());
+  return id.starts_with(kPrefix) && end > kPrefix.size() && end < id.size() && id[end] == '-';
+}
 
-bool is_exempt_from_quotas(Call& call, bool is_api_of_brokers, const Authorizer& authorizer) {
-  if (!call.peer().may_be_broker || !is_inter_broker_request(call, is_api_of_brokers)) return false;
+bool has_cluster_action(Call& call, const Authorizer& authorizer) {
   // operations() records no denial. The handler does that when it rejects the request.
   constexpr int32_t kClusterAction = 1 << static_cast<int>(Operation::cluster_action);
   static constexpr AccessPolicy kPolicy{special("The exemption needs ClusterAction.")};
   return Access(authorizer, call, kPolicy)
              .operations(kClusterAction, ResourceType::cluster, kClusterResource) != 0;
+}
+
+}  // namespace
+
+bool is_exempt_from_quotas(Call& call, bool is_api_of_brokers, const Authorizer& authorizer) {
+  return call.peer().may_be_broker && is_inter_broker_request(call, is_api_of_brokers) &&
+         has_cluster_action(call, authorizer);
+}
+
+bool is_exempt_from_connection_limits(Call& call, const Authorizer& authorizer) {
+  return call.peer().may_be_broker && static_cast<ApiKey>(call.api_key()) != ApiKey::METADATA &&
+         is_client_id_of_a_broker(call.client_id()) && has_cluster_action(call, authorizer);
 }
 
 }  // namespace quokka

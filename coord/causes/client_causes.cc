@@ -69,9 +69,10 @@ Problem explain(const ThrottledClient& facts) {
 }
 
 Problem explain(const RefusedClient& facts) {
-  const std::string times = facts.times > 1 ? " It happened " + std::to_string(facts.times) +
-                                                  " times, last at " + time_text(facts.last) + "."
-                                            : "";
+  std::string times = " It happened ";
+  if (facts.times > 1)
+    times += std::to_string(facts.times) + " times, last at " + time_text(facts.last) + ", ";
+  times += "on broker " + std::to_string(facts.broker.value) + ".";
   return {"client-refused", Severity::warning,   subject_of(facts),
           facts.first,      facts.cause + times, facts.advice};
 }

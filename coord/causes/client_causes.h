@@ -25,6 +25,7 @@ struct RefusedClient {
   std::string cause, advice;
   WallTime first, last;
   uint64_t times = 1;
+  BrokerId broker{};
 };
 Problem explain(const RefusedClient& facts);
 

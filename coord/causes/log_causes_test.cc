@@ -103,10 +103,11 @@ TEST(ClientCauses, SayWhatAClientTakesAndWhatItMayNot) {
       << slow.cause;
   EXPECT_TRUE(is_meant("alice", throttled) && is_meant("reports", throttled));
   EXPECT_FALSE(is_meant("bob", throttled));
-  const RefusedClient refused{"10.0.0.7",  "User:alice", "reports", "It was denied.",
-                              "Allow it.", kNow,         kNow,      3};
+  const RefusedClient refused{"10.0.0.7", "User:alice", "reports", "It was denied.", "Allow it.",
+                              kNow,       kNow,         3,         BrokerId(4)};
   EXPECT_EQ(explain(refused).subject, "client reports of User:alice at 10.0.0.7");
   EXPECT_TRUE(says(explain(refused).cause, "It happened 3 times")) << explain(refused).cause;
+  EXPECT_TRUE(says(explain(refused).cause, "on broker 4.")) << explain(refused).cause;
   for (const char* name : {"10.0.0.7", "User:alice", "alice", "reports"})
     EXPECT_TRUE(is_meant(name, refused)) << name;
   EXPECT_FALSE(is_meant("", refused));

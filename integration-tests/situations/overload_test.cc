@@ -1,11 +1,13 @@
 // A faulty application overloads the brokers, or takes all their connections.
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include <deque>
 
 #include "broker/net/testing/test_peer.h"
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
+#include "integration-tests/faults/shell.h"
+#include "protocol/base/untrusted_text.h"
 
 namespace quokka::overload_test {
 namespace {
@@ -46,7 +48,7 @@ TEST(OverloadTest, ExplainNamesTheClientThatSaturatesABroker) {
 
 class FullListenerTest : public testing::TestWithParam<std::string> {};
 
-TEST_P(FullListenerTest, ARestartedFollowerGetsInButNoFurtherClient) {
+TEST_P(FullListenerTest, ARestartedBrokerReplicatesAndExplainsButNoFurtherClientGetsIn) {
   const bool limits_files = GetParam() == "files";
   ClusterOptions options{.brokers = 2, .keys = {{"quokka.failover.silence.ms", "-1"}}};
   if (limits_files)
@@ -78,6 +80,20 @@ TEST_P(FullListenerTest, ARestartedFollowerGetsInButNoFurtherClient) {
 
   cluster.start_broker(2);
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] { return is_in_sync(admin, 2); }));
+  cluster.wait_until_ready(2);
+
+  // The tool must pass over the full broker, and broker 2 must get the findings of that one.
+  const std::string explain = shell_quoted(built_programs_directory() + "/quokka-tools") +
+                              " explain --bootstrap-server " + cluster.bootstrap();
+  std::string report;
+  EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
+    report = shell(explain).output;
+    return report.find("This address held the most connections") != std::string::npos;
+  })) << report;
+  EXPECT_THAT(report, testing::HasSubstr("on broker 1."));
+  EXPECT_THAT(report, testing::Not(testing::HasSubstr("broker-silent")));
+  EXPECT_THAT(shell(explain + " --client broker-2-fetcher-0").output,
+              testing::HasSubstr("accepts only other brokers"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Limits, FullListenerTest, testing::Values("files", "connections"),
