@@ -185,8 +185,8 @@ void Listener::note_limit_reached(const std::string& limit) {
   const std::string cause = "Listener " + settings_.name + " could not serve new clients, because the broker had reached " + limit + ". ";
   if (address.empty()) return home_.server.note_refusal({"", "", "", cause + "No address held a quarter of the connections.", "Raise that limit, or add brokers."});
   home_.server.note_refusal({address, "", "", cause + "This address held the most connections, and at least a quarter of them.",
-                             "If an application there leaks connections, restart it, and set max.connections.per.ip to contain the next leak. "
-                             "Otherwise raise the limit."});
+                             "If an application there leaks connections, stop it. Otherwise raise the limit. max.connections.per.ip contains "
+                             "the next leak, but it also applies to brokers at that address."});
 }
 
 // True once max.connections has kept new connections waiting for so long that a broker among them must get its chance.

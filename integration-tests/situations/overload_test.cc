@@ -83,17 +83,27 @@ TEST_P(FullListenerTest, ARestartedBrokerReplicatesAndExplainsButNoFurtherClient
   cluster.wait_until_ready(2);
 
   // The tool must pass over the full broker, and broker 2 must get the findings of that one.
-  const std::string explain = shell_quoted(built_programs_directory() + "/quokka-tools") +
-                              " explain --bootstrap-server " + cluster.bootstrap();
+  const auto tool = [&](const std::string& words) {
+    return shell(shell_quoted(built_programs_directory() + "/quokka-tools") + " " + words +
+                 " --bootstrap-server " + cluster.bootstrap())
+        .output;
+  };
   std::string report;
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
-    report = shell(explain).output;
+    report = tool("explain");
     return report.find("This address held the most connections") != std::string::npos;
   })) << report;
   EXPECT_THAT(report, testing::HasSubstr("on broker 1."));
   EXPECT_THAT(report, testing::Not(testing::HasSubstr("broker-silent")));
-  EXPECT_THAT(shell(explain + " --client broker-2-fetcher-0").output,
+  EXPECT_THAT(tool("explain --client broker-2-fetcher-0"),
               testing::HasSubstr("accepts only other brokers"));
+  EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
+    leak();  // A place may have become free.
+    report = tool("doctor");
+    return report.find("ERROR broker 1 (unreachable)") != std::string::npos;
+  })) << report;
+  // The full broker is the controller, which knows the reassignments.
+  EXPECT_THAT(tool("kafka-topics --describe --topic t"), testing::HasSubstr("Partition: 1"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Limits, FullListenerTest, testing::Values("files", "connections"),

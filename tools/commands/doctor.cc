@@ -77,27 +77,33 @@ class Examination {
       // A suspect would only delay the doctor, and its address is not the problem.
       if (has_finding("broker-suspected", brokers_text({each.node_id}))) continue;
       const Result<BlockingConnection*> connection = client_.broker(each.node_id);
-      if (connection) {
+      if (!connection)
+        add(explain_unreachable(each.node_id, each.host, each.port, connection.error()));
+      else if (const Status served = look_at_disks(each.node_id, **connection); !served)
+        add({"unreachable", Severity::error, brokers_text({each.node_id}), std::nullopt,
+             "The broker accepts connections but served no request, so it was not checked: " +
+                 served.error().message + ".",
+             "If a client-refused finding names this broker, follow that. Otherwise read its "
+             "log."});
+      else
         reachable_.push_back(each.node_id);
-        look_at_disks(each.node_id, **connection);
-        continue;
-      }
-      add(explain_unreachable(each.node_id, each.host, each.port, connection.error()));
     }
   }
 
-  void look_at_disks(BrokerId id, BlockingConnection& broker) {
-    if (!broker.serves(ApiKey::DESCRIBE_LOG_DIRS)) return;
+  // Fails if the broker closes the connection, as it does when it has too many.
+  Status look_at_disks(BrokerId id, BlockingConnection& broker) {
+    if (!broker.serves(ApiKey::DESCRIBE_LOG_DIRS)) return {};
     DescribeLogDirsRequest request;  // names no topics, so only directories are returned
     const auto answer =
         broker.call<DescribeLogDirsResponse>(request, client_.settings().request_timeout);
-    if (!answer) return;
+    if (!answer) return answer.code() == ErrorCode::NETWORK_EXCEPTION ? answer.error() : Status();
     for (const auto& each : answer->message.results) {
       const LogDirectoryFacts facts{id, std::string(each.log_dir),
                                     each.error_code != ErrorCode::NONE, each.total_bytes,
                                     each.usable_bytes};
       if (std::optional<Problem> problem = quokka::explain(facts)) add(*std::move(problem));
     }
+    return {};
   }
 
   // Returns the configs of the resources, by resource name. The result is empty if the broker does

@@ -399,7 +399,8 @@ class TopicsTool {
     ListPartitionReassignmentsRequest request;
     request.timeout_ms = client_.settings().request_timeout_ms();
     const auto answer = (*controller)->call<ListPartitionReassignmentsResponse>(request, client_.settings().request_timeout);
-    if (!answer.ok()) return answer.error();
+    // A controller with too many connections closes this one only now. That must not hide the partitions either.
+    if (!answer.ok()) return answer.code() == ErrorCode::NETWORK_EXCEPTION ? Status() : answer.error();
     for (const auto& under_way : answer->message.topics) {
       const auto topic = std::ranges::find(topics, under_way.name, &DescribedTopic::name);
       if (topic == topics.end()) continue;
