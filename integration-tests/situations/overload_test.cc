@@ -103,7 +103,12 @@ TEST_P(FullListenerTest, ARestartedBrokerReplicatesAndExplainsButNoFurtherClient
     return report.find("ERROR broker 1 (unreachable)") != std::string::npos;
   })) << report;
   // The full broker is the controller, which knows the reassignments.
-  EXPECT_THAT(tool("kafka-topics --describe --topic t"), testing::HasSubstr("Partition: 1"));
+  EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
+    leak();
+    report = tool("kafka-topics --describe --topic t");
+    return report.find("Reassignments are not shown") != std::string::npos;
+  })) << report;
+  EXPECT_THAT(report, testing::HasSubstr("Partition: 1"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Limits, FullListenerTest, testing::Values("files", "connections"),

@@ -394,13 +394,18 @@ class TopicsTool {
 
   Status add_reassignments(std::vector<DescribedTopic>& topics) {
     const auto controller = client_.controller();
-    // Without a controller nothing is reassigned, and what can be described is described.
-    if (!controller.ok() || !(*controller)->serves(ApiKey::LIST_PARTITION_REASSIGNMENTS)) return {};
+    // An operator needs the partitions most during an outage, so they are described without the controller too.
+    const auto go_on_without = [](const Error& error) {
+      warn("Reassignments are not shown, so their new replicas count as ordinary ones: " + error.message);
+      return Status();
+    };
+    if (!controller.ok()) return go_on_without(controller.error());
+    if (!(*controller)->serves(ApiKey::LIST_PARTITION_REASSIGNMENTS)) return {};
     ListPartitionReassignmentsRequest request;
     request.timeout_ms = client_.settings().request_timeout_ms();
     const auto answer = (*controller)->call<ListPartitionReassignmentsResponse>(request, client_.settings().request_timeout);
-    // A controller with too many connections closes this one only now. That must not hide the partitions either.
-    if (!answer.ok()) return answer.code() == ErrorCode::NETWORK_EXCEPTION ? Status() : answer.error();
+    // A controller with too many connections closes this one only now.
+    if (!answer.ok()) return answer.code() == ErrorCode::NETWORK_EXCEPTION ? go_on_without(answer.error()) : answer.error();
     for (const auto& under_way : answer->message.topics) {
       const auto topic = std::ranges::find(topics, under_way.name, &DescribedTopic::name);
       if (topic == topics.end()) continue;
