@@ -8,6 +8,7 @@
 #include "protocol/messages/add_partitions_to_txn.h"
 #include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/fetch.h"
+#include "protocol/messages/metadata.h"
 #include "protocol/messages/offset_for_leader_epoch.h"
 #include "protocol/messages/produce.h"
 #include "protocol/messages/update_metadata.h"
@@ -70,19 +71,20 @@ TEST_F(UntrustedFieldsTest, OnlyInterBrokerRequestsWithClusterActionAreExemptFro
 
 TEST_F(UntrustedFieldsTest, AConnectionBeyondALimitNeedsABrokersClientIdAndClusterAction) {
   start(true);
-  const auto is_kept = [&](const std::string& client_id, bool may_be_broker = true) {
-    CallUnderTest request(cluster_.loop, ProduceRequest(), 9);
+  const auto is_kept = [&](const auto& message, const char* client_id, bool may_be_broker = true) {
+    CallUnderTest request(cluster_.loop, message, 9);
     request.outcome().client_id = client_id;
     const CallPtr call = request.take();
     call->peer().may_be_broker = may_be_broker;
     return is_exempt_from_connection_limits(*call, *broker_->authorizer);
   };
-  EXPECT_FALSE(is_kept("broker-12-dead-letters"));
+  EXPECT_FALSE(is_kept(ProduceRequest(), "broker-12-dead-letters"));
   allow_cluster_action();
-  EXPECT_TRUE(is_kept("broker-12-dead-letters"));
-  EXPECT_FALSE(is_kept("broker-12-dead-letters", false));
+  EXPECT_TRUE(is_kept(ProduceRequest(), "broker-12-dead-letters"));
+  EXPECT_FALSE(is_kept(ProduceRequest(), "broker-12-dead-letters", false));
+  EXPECT_FALSE(is_kept(MetadataRequest(), "broker-12-dead-letters"));
   for (const char* id : {"", "broker-", "broker--x", "broker-12", "broker-12x", "broker-gateway"})
-    EXPECT_FALSE(is_kept(id)) << id;
+    EXPECT_FALSE(is_kept(ProduceRequest(), id)) << id;
 }
 
 TEST_F(UntrustedFieldsTest, TheClientIdOfABrokerIsThrottled) {

@@ -98,6 +98,21 @@ TEST_F(Limits, ExtraConnectionsAreBoundedAndTakeNoPlaceOfAClient) {
   EXPECT_TRUE(limits->has_room_for_extra());
 }
 
+TEST_F(Limits, AnAddressIsDominantOnlyWithAQuarterOfTheConnections) {
+  make({});
+  EXPECT_EQ(limits->dominant_address(), "");
+  std::vector<ConnectionLimits::Admission> connections;
+  for (const int host : {1, 2, 3, 4, 5, 6, 7})
+    connections.push_back(limits->admit("CLIENTS", "10.0.0." + std::to_string(host), now));
+  EXPECT_EQ(limits->dominant_address(), "");
+  connections.push_back(limits->admit("CLIENTS", "10.0.0.4", now));
+  EXPECT_EQ(limits->dominant_address(), "10.0.0.4");
+  connections.push_back(limits->admit("CLIENTS", "10.0.0.8", now));
+  EXPECT_EQ(limits->dominant_address(), "");
+  connections.pop_back();
+  EXPECT_EQ(limits->dominant_address(), "10.0.0.4");
+}
+
 TEST_F(Limits, AListenerWithoutItsOwnLimitsHasThoseOfTheBroker) {
   ConnectionSettings settings;
   settings.all = {2, 1};

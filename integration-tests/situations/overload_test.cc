@@ -83,9 +83,9 @@ TEST_P(FullListenerTest, ARestartedBrokerReplicatesAndExplainsButNoFurtherClient
   cluster.wait_until_ready(2);
 
   // The tool must pass over the full broker, and broker 2 must get the findings of that one.
-  const auto tool = [&](const std::string& words) {
+  const auto tool = [&](const std::string& words, const std::string& suffix = "") {
     return shell(shell_quoted(built_programs_directory() + "/quokka-tools") + " " + words +
-                 " --bootstrap-server " + cluster.bootstrap())
+                 " --bootstrap-server " + cluster.bootstrap() + " " + suffix)
         .output;
   };
   std::string report;
@@ -103,12 +103,18 @@ TEST_P(FullListenerTest, ARestartedBrokerReplicatesAndExplainsButNoFurtherClient
     return report.find("ERROR broker 1 (unreachable)") != std::string::npos;
   })) << report;
   // The full broker is the controller, which knows the reassignments.
+  const std::string errors = shell_quoted(cluster.directory() + "/stderr");
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
     leak();
-    report = tool("kafka-topics --describe --topic t");
+    report = tool("kafka-topics --describe --topic t",
+                  "2>" + errors + "; echo status $?; cat " + errors);
     return report.find("Reassignments are not shown") != std::string::npos;
   })) << report;
-  EXPECT_THAT(report, testing::HasSubstr("Partition: 1"));
+  // The warning must change neither stdout nor the exit status, which scripts read.
+  EXPECT_THAT(report, testing::HasSubstr("status 0\n"));
+  EXPECT_THAT(report.substr(0, report.find("status 0\n")),
+              testing::AllOf(testing::HasSubstr("Partition: 1"),
+                             testing::Not(testing::HasSubstr("Reassignments"))));
 }
 
 INSTANTIATE_TEST_SUITE_P(Limits, FullListenerTest, testing::Values("files", "connections"),
