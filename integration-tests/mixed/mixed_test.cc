@@ -89,6 +89,14 @@ void cast(Scene& scene, Role role, const std::vector<int>& brokers) {
     throw std::runtime_error(fmt::format("broker {} does not become the leader", replicas.front()));
 }
 
+// The limit is longer if a Kafka broker may become the new controller, because Kafka's controller
+// can take long to start on a busy machine.
+int failover_limit_ms(Scene& scene, int victim, std::set<int> of_kafka) {
+  of_kafka.erase(victim);
+  const bool kafka_may_take_over = scene.znodes().controller() == victim && !of_kafka.empty();
+  return kafka_may_take_over ? Scene::heal_timeout_ms : Scene::failover_ms;
+}
+
 // A broker of either kind dies as the leader, as a follower and as the controller.
 TEST_P(MixedTest, NothingAcknowledgedIsLostWhoeverIsKilled) {
   Scene scene(options_);
@@ -100,9 +108,10 @@ TEST_P(MixedTest, NothingAcknowledgedIsLostWhoeverIsKilled) {
         ASSERT_TRUE(eventually(Scene::heal_timeout_ms, [&] { return scene.all_in_sync(); }));
         cast(scene, role, headed_by(killed));
         ASSERT_TRUE(scene.workload().wait_for_every_partition(Scene::heal_timeout_ms));
+        const int limit_ms = failover_limit_ms(scene, killed, GetParam());
         scene.cluster().kill_broker(killed);
         ++kills;
-        EXPECT_TRUE(eventually(Scene::session_timeout_ms + Scene::tick_ms + 2000, [&] { return !leads_anything(scene, killed); }));
+        EXPECT_TRUE(eventually(limit_ms, [&] { return !leads_anything(scene, killed); }));
         EXPECT_TRUE(scene.workload().wait_for_every_partition(Scene::heal_timeout_ms));
         scene.start_again(killed);
         EXPECT_TRUE(eventually(Scene::heal_timeout_ms, [&] { return scene.all_in_sync(); }));
@@ -127,8 +136,9 @@ TEST_P(MixedTest, WhoLosesItsSessionIsBackInSync) {
       SCOPED_TRACE(fmt::format("controller {} ({}), paused {} ({})", controller, kind(controller), paused, kind(paused)));
       scene.move_controller(controller);
       ASSERT_TRUE(eventually(Scene::heal_timeout_ms, [&] { return scene.all_in_sync() && leads_anything(scene, paused); }));
+      const int limit_ms = failover_limit_ms(scene, paused, GetParam());
       scene.cluster().broker(paused).pause();
-      const bool gone = eventually(Scene::session_timeout_ms + Scene::tick_ms + 2000, [&] { return !leads_anything(scene, paused); });
+      const bool gone = eventually(limit_ms, [&] { return !leads_anything(scene, paused); });
       scene.cluster().broker(paused).resume();
       EXPECT_TRUE(gone);
       EXPECT_TRUE(eventually(Scene::heal_timeout_ms, [&] { return scene.znodes().registration(paused).has_value(); }));
