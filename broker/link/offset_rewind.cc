@@ -75,7 +75,7 @@ OffsetCommit LocalRewind::rewinding_commit(const std::string& group,
   OffsetCommit commit;
   commit.group = group;
   for (const FetchedOffset& each : offsets) {
-    // The old timestamp and `is_copied` stay, as they decide whether the link may replace it.
+    // The commit keeps the timestamp and `is_copied`, because may_overwrite() decides by them.
     const int64_t committed_ms = each.committed_at.value_or(WallTime()).ms;
     const int64_t offset = lowered(each.partition, each.offset, committed_ms);
     if (offset < each.offset)

@@ -90,7 +90,7 @@ class Examination {
     }
   }
 
-  // Fails if the broker closes the connection, as it does when it has too many.
+  // Fails if the broker closes the connection. A broker does that when it has no room for clients.
   Status look_at_disks(BrokerId id, BlockingConnection& broker) {
     if (!broker.serves(ApiKey::DESCRIBE_LOG_DIRS)) return {};
     DescribeLogDirsRequest request;  // names no topics, so only directories are returned
