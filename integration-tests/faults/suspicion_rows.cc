@@ -3,18 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
 
+#include "integration-tests/faults/hanging_writes.h"
 #include "integration-tests/faults/preload_path.h"
 #include "integration-tests/faults/reassignment.h"
 
 namespace quokka {
 namespace {
 
-constexpr const char* kHangingWrites = "hanging_writes";
-
-std::string hanging_writes_flag(Scene& scene) { return scene.cluster().directory() + "/hangs"; }
+HangingWrites hanging_writes(Scene& scene) { return HangingWrites(scene.cluster().directory()); }
 
 bool has_left_all_isrs(Scene& scene, int broker) {
   for (int32_t partition = 0; partition < Scene::partitions; ++partition)
@@ -25,7 +22,7 @@ bool has_left_all_isrs(Scene& scene, int broker) {
 }  // namespace
 
 std::string SuspectedBroker::missing() {
-  return failure_ == Failure::disk_hangs ? missing_preload(kHangingWrites) : "";
+  return failure_ == Failure::disk_hangs ? missing_preload(HangingWrites::kPreload) : "";
 }
 
 void SuspectedBroker::prepare(SceneOptions& options) {
@@ -40,8 +37,7 @@ int SuspectedBroker::choose_victim(Scene& scene) const {
   const int victim =
       role_ == Role::controller ? scene.znodes().controller() : scene.not_controller();
   if (failure_ == Failure::disk_hangs)
-    scene.restart_with(victim, {{"LD_PRELOAD", preload_path(kHangingWrites)},
-                                {"HANGING_WRITES", hanging_writes_flag(scene)}});
+    scene.restart_with(victim, hanging_writes(scene).variables());
   ReplicaPlan plan = replicas_of(scene.znodes(), scene.topic());
   if (role_ == Role::follower)
     for (auto& [partition, replicas] : plan)
@@ -59,7 +55,7 @@ void SuspectedBroker::fail(Scene& scene, int victim) {
     case Failure::unreachable:
       return proxies_.of(victim).behave({.clogged = true});
     case Failure::disk_hangs:
-      std::ofstream(hanging_writes_flag(scene)) << scene.cluster().data_directory(victim);
+      hanging_writes(scene).begin(scene.cluster().data_directory(victim));
   }
 }
 
@@ -72,7 +68,7 @@ void SuspectedBroker::repair(Scene& scene, int victim) {
     case Failure::unreachable:
       return proxies_.of(victim).behave({});
     case Failure::disk_hangs:
-      std::filesystem::remove(hanging_writes_flag(scene));
+      hanging_writes(scene).end();
   }
 }
 

@@ -1,14 +1,13 @@
 // A group that the link does not copy goes back to the point where a mirror is truncated.
 #include <gmock/gmock.h>
 
-#include <filesystem>
-#include <fstream>
 #include <future>
 #include <memory>
 #include <string>
 
 #include "integration-tests/clients/group_member.h"
 #include "integration-tests/clients/transactional_client.h"
+#include "integration-tests/faults/hanging_writes.h"
 #include "integration-tests/faults/preload_path.h"
 #include "integration-tests/links/site_records.h"
 #include "integration-tests/queues/share_client.h"
@@ -35,28 +34,6 @@ void await_problem(const Site& site, const std::string& text) {
   });
 }
 
-// Restarts a broker with a disk whose writes block if their path contains `path_part`.
-class HangingWrites {
- public:
-  HangingWrites(Site& site, int broker, std::string path_part)
-      : flag_(site.servers().directory() + "/hangs"), path_part_(std::move(path_part)) {
-    site.restart_broker(
-        broker, {{"LD_PRELOAD", preload_path("hanging_writes")}, {"HANGING_WRITES", flag_}});
-  }
-
-  void begin() const { std::ofstream(flag_) << path_part_; }
-  bool await_write() const {
-    return eventually(kWaitMs, [&] { return std::filesystem::exists(flag_ + ".blocked"); });
-  }
-  void end() const { std::filesystem::remove(flag_); }
-
- private:
-  std::string flag_, path_part_;
-};
-
-// The copy of the extra records has this suffix until it is complete.
-constexpr const char* kPartialCopy = "-delete/";
-
 TEST(LinkRewindTest, ACrashRightAfterTheTruncationLeavesNoGroupBeyondIt) {
   Site east, west;
   ASSERT_NO_FATAL_FAILURE(diverge(east, west));
@@ -75,7 +52,8 @@ TEST(LinkRewindTest, ACrashRightAfterTheTruncationLeavesNoGroupBeyondIt) {
 }
 
 TEST(LinkRewindTest, TheRewindIsFsyncedBeforeTheTruncation) {
-  Site east, west;
+  // A background fsync must not stand in for the one that the rewind asks for.
+  Site east, west(1, {{"quokka.log.sync.interval.ms", "300000"}});
   ASSERT_NO_FATAL_FAILURE(diverge(east, west));
   commit(west, "ahead", "orders", {5});
   // The broker kills itself at the next fsync of a segment that has group offsets.
@@ -94,41 +72,46 @@ TEST(LinkRewindTest, TheRewindIsFsyncedBeforeTheTruncation) {
   EXPECT_EQ(committed(west, "ahead", "orders").offset, 3);
 }
 
-TEST(LinkRewindTest, AGroupThatCommitsDuringTheCopyIsRewoundToo) {
-  Site east, west;
-  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
-  commit(west, "late", "orders", {2});
-  const HangingWrites copy(west, 1, kPartialCopy);
-  copy.begin();
-  auto reverted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
-  ASSERT_TRUE(copy.await_write());
-  commit(west, "late", "orders", {5});
-  copy.end();
+// `link revert` runs, and is blocked while it copies the records that it will truncate.
+class LinkRewindDuringCopyTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(diverge(east_, west_));
+    commit(west_, "late", "orders", {2});
+    west_.restart_broker(1, copy_.variables());
+    copy_.begin("-delete/");  // The copy's directory has this suffix until it is complete.
+    reverted_ = std::async(std::launch::async, [this] { return west_.tool(kRevert); });
+    ASSERT_TRUE(eventually(kWaitMs, [&] { return copy_.has_blocked(); }));
+  }
+  void TearDown() override { copy_.end(); }
 
-  const ShellResult result = reverted.get();
-  EXPECT_EQ(result.status, 0) << result.output;
-  EXPECT_EQ(committed(west, "late", "orders").offset, 3);
+  void expect_revert_to_rewind_the_group() {
+    const ShellResult result = reverted_.get();
+    EXPECT_EQ(result.status, 0) << result.output;
+    EXPECT_EQ(committed(west_, "late", "orders").offset, 3);
+  }
+
+  Site east_, west_;
+  const HangingWrites copy_{west_.servers().directory()};
+  std::future<ShellResult> reverted_;
+};
+
+TEST_F(LinkRewindDuringCopyTest, AGroupThatCommitsIsRewoundToo) {
+  commit(west_, "late", "orders", {5});
+  copy_.end();
+  expect_revert_to_rewind_the_group();
 }
 
-TEST(LinkRewindTest, AConsumerThatJoinsDuringTheCopyDelaysTheTruncationAndLeavesNoSecondCopy) {
-  Site east, west;
-  ASSERT_NO_FATAL_FAILURE(diverge(east, west));
-  commit(west, "late", "orders", {2});
-  const HangingWrites copy(west, 1, kPartialCopy);
-  copy.begin();
-  auto reverted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
-  ASSERT_TRUE(copy.await_write());
+TEST_F(LinkRewindDuringCopyTest, AConsumerThatJoinsDelaysTheTruncationAndLeavesNoSecondCopy) {
   {
-    const GroupMember member(west.bootstrap(), "late", "orders");
-    ASSERT_TRUE(gets_offset(west, "late", "orders", {5}));
-    copy.end();
-    await_problem(west, "Group late must be rewound to offset 3");
-    EXPECT_EQ(bounds_of(west, "orders"), Bounds(0, 5));
+    const GroupMember member(west_.bootstrap(), "late", "orders");
+    ASSERT_TRUE(gets_offset(west_, "late", "orders", {5}));
+    copy_.end();
+    await_problem(west_, "Group late must be rewound to offset 3");
+    EXPECT_EQ(bounds_of(west_, "orders"), Bounds(0, 5));
   }
-  const ShellResult result = reverted.get();
-  EXPECT_EQ(result.status, 0) << result.output;
-  EXPECT_EQ(committed(west, "late", "orders").offset, 3);
-  EXPECT_EQ(stray_batches(west, 1, "orders").size(), 2U) << "One copy has two batches.";
+  expect_revert_to_rewind_the_group();
+  EXPECT_EQ(stray_batches(west_, 1, "orders").size(), 2U) << "One copy has two batches.";
 }
 
 // The coordinator shows the lower offset before its follower has it. An attempt that trusted it
@@ -140,11 +123,12 @@ TEST(LinkRewindTest, TheTruncationWaitsUntilTheRewindIsReplicated) {
   ASSERT_NO_FATAL_FAILURE(diverge(east, west));
   commit(west, "ahead", "orders", {5});
   const int follower = 3 - west.leader_of("__consumer_offsets");
-  const HangingWrites replication(west, follower, "__consumer_offsets-0/0");
+  const HangingWrites replication(west.servers().directory());
+  west.restart_broker(follower, replication.variables());
   for (const char* topic : {"orders", "__consumer_offsets"}) west.await_in_sync(topic);
-  replication.begin();
+  replication.begin("__consumer_offsets-0/0");
   auto reverted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
-  await_problem(west, "cannot replicate its records");
+  EXPECT_NO_THROW(await_problem(west, "cannot replicate its records"));
   EXPECT_EQ(bounds_of(west, "orders"), Bounds(0, 5));
   replication.end();
 

@@ -3,12 +3,11 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <future>
 
 #include "integration-tests/clients/kafka_client.h"
 #include "integration-tests/cluster/local_cluster.h"
-#include "integration-tests/faults/preload_path.h"
+#include "integration-tests/faults/hanging_writes.h"
 #include "protocol/client/blocking_client.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 
@@ -21,9 +20,7 @@ class HangingDiskTest : public testing::Test {
       : brokers_(wanted.brokers), cluster_(std::move(wanted)) {}
 
   void SetUp() override {
-    cluster_.start_broker(
-        1, {{"log.dirs", sound_ + "," + sick_}},
-        {{"LD_PRELOAD", preload_path("hanging_writes")}, {"HANGING_WRITES", flag_}});
+    cluster_.start_broker(1, {{"log.dirs", sound_ + "," + sick_}}, writes_.variables());
     for (int id = 2; id <= brokers_; ++id) cluster_.start_broker(id);
     for (int id = 1; id <= brokers_; ++id) cluster_.wait_until_ready(id);
     // Broker 1 leads one partition of each topic, and follows the others.
@@ -32,7 +29,7 @@ class HangingDiskTest : public testing::Test {
     move("stuck", sick_);
     move("free", sound_);
   }
-  void TearDown() override { std::filesystem::remove(flag_); }
+  void TearDown() override { writes_.end(); }
 
   static ClusterOptions options() {
     ClusterOptions options;
@@ -67,11 +64,6 @@ class HangingDiskTest : public testing::Test {
       if (std::filesystem::exists(prefix + std::to_string(index))) ++logs;
     return logs;
   }
-  void hang_writes_to(const std::string& part) {
-    std::filesystem::remove(flag_ + ".blocked");
-    std::ofstream(flag_) << part;
-  }
-  bool has_blocked() const { return std::filesystem::exists(flag_ + ".blocked"); }
   // Several connections, so that each event loop of the broker serves one.
   void expect_the_other_disk_to_work() {
     for (int i = 0; i < 4; ++i) {
@@ -89,7 +81,7 @@ class HangingDiskTest : public testing::Test {
   LocalCluster cluster_;
   const std::string sound_ = cluster_.directory() + "/sound",
                     sick_ = cluster_.directory() + "/sick";
-  const std::string flag_ = cluster_.directory() + "/hang";
+  const HangingWrites writes_{cluster_.directory()};
   size_t free_records_ = 0;
 };
 
@@ -98,13 +90,13 @@ TEST_F(HangingDiskTest, LeadersFollowersAndCoordinatorsDelayOnlyThoseWhoNeedTheD
   for (const int32_t partition : {0, 1}) stuck.send("stuck", partition, "before");
   stuck.flush_all_delivered();
   for (const int32_t partition : {0, 1}) {
-    hang_writes_to("/sick/stuck-" + std::to_string(partition));
+    writes_.begin("/sick/stuck-" + std::to_string(partition));
     stuck.send("stuck", partition, "meanwhile");
-    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return has_blocked(); }));
+    ASSERT_TRUE(eventually(client_timeout_ms, [&] { return writes_.has_blocked(); }));
     expect_the_other_disk_to_work();
     // On a slow machine the partition has failed over by now, and has committed one more record.
     EXPECT_GE(records_of(cluster_.bootstrap(), "stuck", 2).size(), 2U + (partition == 0 ? 0 : 1));
-    std::filesystem::remove(flag_);
+    writes_.end();
     stuck.flush_all_delivered();
   }
 
@@ -114,12 +106,13 @@ TEST_F(HangingDiskTest, LeadersFollowersAndCoordinatorsDelayOnlyThoseWhoNeedTheD
     return kcat("-b " + cluster_.bootstrap() + " -G " + group + " -o beginning -e -q stuck");
   };
   (void)consume_in_group("first");
-  hang_writes_to("/__consumer_offsets-");
+  writes_.begin("/__consumer_offsets-");
   const std::array groups{std::async(std::launch::async, consume_in_group, "a"),
                           std::async(std::launch::async, consume_in_group, "b")};
-  EXPECT_TRUE(eventually(client_timeout_ms, [&] { return has_blocked(); }));
-  expect_the_other_disk_to_work();
-  std::filesystem::remove(flag_);
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] { return writes_.has_blocked(); }));
+  // An exception would wait for the consumers, which cannot end while the writes are blocked.
+  EXPECT_NO_THROW(expect_the_other_disk_to_work());
+  writes_.end();
 }
 
 // Neither the session timeout nor replica.lag.time.max.ms can end an outage within these tests.
@@ -175,7 +168,7 @@ class HangingDiskFailoverTest : public HangingDiskTest {
 TEST_F(HangingDiskFailoverTest, OnlyTheReplicasOfThatDiskFailOverAndTheyReturnWithIt) {
   KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}, {"enable.idempotence", "true"}});
   send_to_all(producer, "stuck", "before");
-  hang_writes_to("/sick/");
+  writes_.begin("/sick/");
   send_to_all(producer, "stuck", "blocked");
   EXPECT_TRUE(reaches("stuck", {0, 0}));
   EXPECT_EQ(share_of("free"), Share(1, 3));
@@ -189,7 +182,7 @@ TEST_F(HangingDiskFailoverTest, OnlyTheReplicasOfThatDiskFailOverAndTheyReturnWi
   send_to_all(producer, "later", "record");
   EXPECT_EQ(logs_in(sound_, "later"), 3);
 
-  std::filesystem::remove(flag_);
+  writes_.end();
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] { return share_of("stuck").second == 3; }));
   EXPECT_FALSE(is_hung(sick_));
   send_to_all(producer, "stuck", "after");
@@ -202,7 +195,7 @@ TEST_F(HangingDiskFailoverTest, OnlyTheReplicasOfThatDiskFailOverAndTheyReturnWi
 
 TEST_F(HangingDiskFailoverTest, ATopicDeletionEndsWhenTheDiskRespondsAgain) {
   KafkaProducer producer(cluster_.bootstrap(), {{"acks", "all"}});
-  hang_writes_to("/sick/");
+  writes_.begin("/sick/");
   send_to_all(producer, "stuck", "blocked");
   // The request may time out, because the deletion cannot end yet.
   const auto deletion = std::async(std::launch::async, [this] {
@@ -214,7 +207,7 @@ TEST_F(HangingDiskFailoverTest, ATopicDeletionEndsWhenTheDiskRespondsAgain) {
   send_to_all(producer, "later", "record");
   EXPECT_EQ(logs_in(sick_, "stuck"), 3);
 
-  std::filesystem::remove(flag_);
+  writes_.end();
   deletion.wait();
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
     return admin_->create_topic("stuck", 1, 1) == RdKafka::ERR_NO_ERROR;
@@ -231,12 +224,12 @@ TEST_F(HangingDiskFailoverTest, GroupsFindTheirNewCoordinatorWhileTheWriteIsStil
   };
   (void)consume_in_group("first");
   ASSERT_TRUE(reaches("__consumer_offsets", {1, 3}));
-  hang_writes_to("/__consumer_offsets-");
+  writes_.begin("/__consumer_offsets-");
   std::array groups{std::async(std::launch::async, consume_in_group, "a"),
                     std::async(std::launch::async, consume_in_group, "b"),
                     std::async(std::launch::async, consume_in_group, "c")};
   for (auto& group : groups) EXPECT_NE(group.get().find("record"), std::string::npos);
-  EXPECT_TRUE(has_blocked());
+  EXPECT_TRUE(writes_.has_blocked());
   EXPECT_TRUE(reaches("__consumer_offsets", {0, 0}));
 }
 
