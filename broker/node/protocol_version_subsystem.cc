@@ -6,6 +6,7 @@
 #include "broker/log/checkpoints.h"
 #include "broker/log/foreign_shutdown.h"
 #include "broker/node/config_subsystem.h"
+#include "coord/session/expiry_wait.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
@@ -26,8 +27,8 @@ bool has_kafka3_log_directory(Disk& disk, const std::vector<std::string>& log_di
 
 Async<Status> ProtocolVersionSubsystem::settle() {
   // The registration of a Kafka broker that was killed disappears within a session timeout.
-  const MonoTime give_up_at = context_.loop().now() + kProbeTimeout +
-                              Duration::millis(context_.config().zookeeper_session_timeout_ms);
+  const Duration session_timeout = Duration::millis(context_.config().zookeeper_session_timeout_ms);
+  ExpiryWait expiry(context_.zookeeper(), kProbeTimeout + session_timeout);
   probe_ = std::make_unique<VersionProbe>(context_.loop(), context_.streams(),
                                           context_.link_settings("version-probe", kProbeTimeout));
   const auto inspect = [this] {
@@ -47,7 +48,7 @@ Async<Status> ProtocolVersionSubsystem::settle() {
                                                               *probe_, evidence->kafka_brokers);
     const Result<VersionChoice> choice = choose_protocol_version(facts);
     if (choice) co_return co_await adopt(*choice, facts.stored == choice->to_store);
-    if (choice.code() != ErrorCode::BROKER_NOT_AVAILABLE || context_.loop().now() >= give_up_at)
+    if (choice.code() != ErrorCode::BROKER_NOT_AVAILABLE || expiry.is_over())
       co_return choice.error();
     if (is_first) log_warn("Waiting before this broker joins: {}", choice.error().message);
     co_await pause_for(context_.loop(), kProbeBackoff);

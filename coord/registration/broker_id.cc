@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "coord/session/ensure_path.h"
+#include "coord/session/expiry_wait.h"
 #include "coord/znodes/broker.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
@@ -35,19 +36,19 @@ Error id_is_taken(BrokerId id, const ZnodeData& data, const ZnodeStat& stat) {
 
 Async<Status> await_free_broker_id(AsyncSession zk, BrokerId id, Duration server_tick) {
   const std::string path = znodes::broker_path(id);
-  std::optional<MonoTime> give_up_at;
+  std::optional<ExpiryWait> expiry;
   while (true) {
     const AsyncSession::Znode owner = co_await zk.get(path);
     if (owner.outcome == ZkOutcome::no_node) co_return Status();
     if (owner.outcome == ZkOutcome::ok) {
       // The registration replaces the znode of an earlier session of ours.
       if (!guard_on("H33 b") || zk.session.is_own_session(owner.stat.ephemeral_owner)) co_return Status();
-      if (!give_up_at) {
+      if (!expiry) {
         const Duration wait = Duration::millis(zk.session.session_timeout_ms()) + server_tick + server_tick;
-        give_up_at = zk.loop.now() + wait;
+        expiry.emplace(zk, wait);
         log_warn("Waiting up to {1} ms for the session of another broker to expire: {0}", describe_owner(id, owner.data, owner.stat), wait.to_millis());
       }
-      if (!guard_on("H33 c") || zk.loop.now() >= *give_up_at) co_return id_is_taken(id, owner.data, owner.stat);
+      if (!guard_on("H33 c") || expiry->is_over()) co_return id_is_taken(id, owner.data, owner.stat);
     } else if (owner.outcome != ZkOutcome::session_expired) {
       co_return zookeeper_error("read", path, owner.outcome);
     }

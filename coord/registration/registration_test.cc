@@ -310,6 +310,22 @@ TEST_F(BrokerRegistrationTest, AForeignOwnerThatStaysFailsTheStart) {
   EXPECT_EQ(server.data("/brokers/ids/1"), theirs);
 }
 
+TEST_F(BrokerRegistrationTest, AnOutageOfZookeeperRestartsTheWaitForAForeignOwner) {
+  FakeSession other(server, loop, 6000);
+  loop.run_ready();
+  other.create("/brokers/ids/1", "other", CreateMode::ephemeral, [](ZkOutcome, std::string) {});
+  start();
+  loop.advance(Duration::seconds(9));
+  zk.disconnect();
+  loop.advance(Duration::seconds(3));
+  zk.reconnect();
+  loop.advance(Duration::millis(9900));
+  EXPECT_FALSE(started);
+  loop.advance(Duration::millis(500));
+  ASSERT_TRUE(started);
+  EXPECT_EQ(started->code(), ErrorCode::DUPLICATE_BROKER_REGISTRATION);
+}
+
 TEST_F(BrokerRegistrationTest, AnIdThatIsTakenAfterItWasFoundFreeFailsTheStart) {
   server.put("/brokers/ids/1", "made by hand");
   registration.start([&](Result<BrokerEpoch> result) { started = std::move(result); });

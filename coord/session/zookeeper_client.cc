@@ -167,6 +167,7 @@ struct ZookeeperClient::Core : std::enable_shared_from_this<Core> {
   std::vector<ZookeeperListener*> listeners;
   Function<void(Duration)> latency_observer = [](Duration) {};
   OversizedWrites oversized{zookeeper_request_bytes_max({})};
+  uint64_t connects = 0;
   uint64_t authentication_failures = 0;
   std::set<int64_t> own_ids;
   uint64_t next_call = 1;
@@ -555,6 +556,7 @@ void ZookeeperClient::Core::drop_watch(size_t index, const WatchKey& key) {
 }
 
 void ZookeeperClient::Core::tell(SessionEvent event) {
+  if (event == SessionEvent::established || event == SessionEvent::reconnected) ++connects;
   const std::vector<ZookeeperListener*> all = listeners;
   for (ZookeeperListener* each : all) {
     if (scope.is_closed()) return;
@@ -669,6 +671,7 @@ std::string ZookeeperClient::connection_problem() const {
   return names.empty() ? names : "cannot resolve " + names;
 }
 void ZookeeperClient::observe_latency(Function<void(Duration)> observer) { core_->latency_observer = std::move(observer); }
+uint64_t ZookeeperClient::connects() const { return core_->connects; }
 uint64_t ZookeeperClient::authentication_failures() const {
   const ZookeeperTunnel* tunnel = core_->settings.security.tunnel;
   return core_->authentication_failures + (tunnel != nullptr ? tunnel->authentication_failures() : 0);

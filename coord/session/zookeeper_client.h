@@ -67,6 +67,7 @@ class ZookeeperClient final : public ZookeeperSession {
   bool is_connected() const override;
   std::string connection_problem() const override;
   void observe_latency(Function<void(Duration)> observer) override;
+  uint64_t connects() const override;
   uint64_t authentication_failures() const override;
   void create(std::string path, ZnodeData data, CreateMode mode, CreateDone done) override;
   void remove(std::string path, int32_t version, RemoveDone done) override;

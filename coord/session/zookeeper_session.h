@@ -138,6 +138,8 @@ class ZookeeperSession {
   // As negotiated with the server (it has bounds of its own); before the first session as asked for.
   virtual int32_t session_timeout_ms() const = 0;
   virtual bool is_connected() const = 0;
+  // The number of `established` and `reconnected` events so far.
+  virtual uint64_t connects() const = 0;
   // What is known to keep it from connecting, for a person ("cannot resolve zk-1 (...)"); empty if nothing is.
   virtual std::string connection_problem() const { return {}; }
 

@@ -115,6 +115,7 @@ TEST_F(RealZookeeper, ASessionOutlivesTheServersRestart) {
   EXPECT_EQ(exists(zk, "/a").outcome, ZkOutcome::ok);
   EXPECT_TRUE(events.saw(WatchEvent::data_changed, "/w")) << "the watch was set anew";
   EXPECT_EQ(events.sessions, (std::vector{SessionEvent::disconnected, SessionEvent::reconnected}));
+  EXPECT_EQ(zk.connects(), 2U);
   zk.remove_listener(events);
 }
 

@@ -402,6 +402,7 @@ void FakeSession::post_session(SessionEvent event, int64_t id, bool connected) {
   post([this, event, id, connected] {
     told_id_ = id;
     told_connected_ = connected;
+    if (event == SessionEvent::established || event == SessionEvent::reconnected) ++connects_;
     if (event == SessionEvent::established) expiring_ = false;
     const std::vector<ZookeeperListener*> all = listeners_;
     for (ZookeeperListener* each : all) {

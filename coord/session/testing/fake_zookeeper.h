@@ -158,6 +158,7 @@ class FakeSession final : public ZookeeperSession {
   bool is_own_session(int64_t session_id) const override { return own_ids_.count(session_id) != 0; }
   int32_t session_timeout_ms() const override { return timeout_ms_; }
   bool is_connected() const override { return told_connected_; }
+  uint64_t connects() const override { return connects_; }
   void create(std::string path, ZnodeData data, CreateMode mode, CreateDone done) override;
   void remove(std::string path, int32_t version, RemoveDone done) override;
   void set(std::string path, ZnodeData data, int32_t version, StatDone done) override;
@@ -215,6 +216,7 @@ class FakeSession final : public ZookeeperSession {
   // What the owner was told, which follows the truth by one turn of the loop.
   int64_t told_id_ = 0;
   bool told_connected_ = false;
+  uint64_t connects_ = 0;
 };
 
 }  // namespace quokka
