@@ -534,7 +534,7 @@ tidy:
 	@CPPFLAGS="$(DEFINES)" scripts/dev/tidy.sh $(if $(filter required,$(LINTERS)),--require-linters)
 # Also checks the files that have passed before.
 clang-tidy-all:
-	@CPPFLAGS="$(DEFINES)" python3 scripts/dev/run_clang_tidy.py --all "$$(command -v clang-tidy-14 || echo clang-tidy-19)"
+	@CPPFLAGS="$(DEFINES)" python3 scripts/dev/run_clang_tidy.py --all clang-tidy-22
 format:
 	@CPPFLAGS="$(DEFINES)" scripts/dev/tidy.sh --fix
 # Editors and clangd read this file. It lists each source alone, although the build uses batches.

@@ -133,7 +133,7 @@ llvm-symbolizer|has_symbolizer|llvm-${clang%%.*}"
 linter_needs() {
   local tool
   for tool in clang-format clang-tidy; do
-    echo "$tool-14 or $tool-19|has_program $tool-14 $tool-19|$tool-14|$tool-19"
+    echo "$tool-22|has_program $tool-22|$tool-22"
   done
   echo "Python's venv|has_venv|python3-venv
 ShellCheck|has_program shellcheck|shellcheck"

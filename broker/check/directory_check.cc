@@ -127,7 +127,7 @@ class LogDirectoryCheck {
   void visit(const std::string& path) {
     if (const Status writable = check_directory_is_writable(path); !writable)
       return add_error("The log directory cannot be used, because " + writable.error().message);
-    struct stat status {};
+    struct stat status{};
     if (::stat(path.c_str(), &status) != 0) return empty_.push_back(path);
     const auto [first, is_new] = paths_.emplace(std::pair(status.st_dev, status.st_ino), path);
     if (!is_new)
@@ -208,7 +208,7 @@ Status check_directory_is_writable(const std::string& path) {
   std::error_code ignored;
   const fs::path wanted = fs::absolute(path, ignored);
   fs::path existing = wanted;
-  struct stat status {};
+  struct stat status{};
   while (::stat(existing.c_str(), &status) != 0) {
     const int error = errno;
     if ((error != ENOENT && error != ENOTDIR) || !existing.has_relative_path())

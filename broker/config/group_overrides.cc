@@ -19,9 +19,9 @@ constexpr std::string_view kDeadLetterTopic = "errors.deadletterqueue.topic.name
 // A number whose bounds are configs of the broker.
 struct BoundedKey {
   std::string_view name;
-  int32_t GroupConfig::*field;
-  int32_t BrokerConfig::*min;
-  int32_t BrokerConfig::*max;
+  int32_t GroupConfig::* field;
+  int32_t BrokerConfig::* min;
+  int32_t BrokerConfig::* max;
 };
 constexpr BoundedKey kBoundedKeys[] = {
     {"consumer.heartbeat.interval.ms", &GroupConfig::consumer_heartbeat_interval_ms,

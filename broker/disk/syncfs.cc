@@ -39,7 +39,7 @@ Status check_syncfs(int64_t file_system_type, std::string_view kernel_release) {
 }
 
 Status check_syncfs_of(int directory_fd) {
-  struct statfs file_system {};
+  struct statfs file_system{};
   utsname system{};
   if (::fstatfs(directory_fd, &file_system) != 0 || ::uname(&system) != 0)
     return Error{ErrorCode::KAFKA_STORAGE_ERROR,

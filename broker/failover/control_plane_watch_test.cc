@@ -20,8 +20,7 @@ class ControlPlaneWatchTest : public ::testing::Test {
   }
   bool is_cut_after(int checks, Duration interval = Duration::seconds(1)) {
     for (int i = 0; i < checks; ++i) {
-      watch_.check(
-          {kPeer}, [this](BrokerId) { return has_heartbeats_; }, timing_);
+      watch_.check({kPeer}, [this](BrokerId) { return has_heartbeats_; }, timing_);
       loop_.advance(interval);
       while (listener_.unanswered() > 0) listener_.answer(ApiVersionsResponse());
     }

@@ -156,8 +156,7 @@ void FailoverSubsystem::check_control_plane() {
   std::set<BrokerId> brokers;
   for (const BrokerView& each : view->brokers())
     if ((each.id == controller) != (context_.self() == controller)) brokers.insert(each.id);
-  control_plane_->check(
-      brokers, [this](BrokerId id) { return heartbeats_.responds(id); }, timing_);
+  control_plane_->check(brokers, [this](BrokerId id) { return heartbeats_.responds(id); }, timing_);
   context_.services().get<PeerRouter>().set_control_plane_cuts(
       control_plane_->unreachable(), context_.config().listeners.inter_broker);
 }

@@ -17,7 +17,7 @@ TEST(LinkRequests, EachNeedsItsOwnPermissionOnTheCluster) {
     broker.authorizer->change(
         {{{ResourceType::cluster, PatternKind::literal, std::string(kClusterResource)},
           {{"User:ANONYMOUS", "*", operation, Permission::allow}}}});
-    const auto describe = [&](Bytes DescribeClusterRequest::*field) {
+    const auto describe = [&](Bytes DescribeClusterRequest::* field) {
       DescribeClusterRequest request;
       request.*field = bytes_of(std::string_view("x;"));
       const auto answer = broker.ask<DescribeClusterResponse>(handle_describe_cluster, request, 0);

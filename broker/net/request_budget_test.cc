@@ -45,7 +45,9 @@ TEST(RequestBudget, NoByteIsLostWhileMemoryGetsTightAndAmpleAgain) {
       if (i % 7 == 0) (void)leases.back().set_beyond_frame(1000);
     }
   };
-  { const std::jthread first(work, 1), second(work, 2), third(work, 3); }
+  {
+    const std::jthread first(work, 1), second(work, 2), third(work, 3);
+  }
   EXPECT_EQ(budget->used(), 0);
   EXPECT_EQ(budget->available(), kBytesMax);
   EXPECT_FALSE(budget->exhausted());

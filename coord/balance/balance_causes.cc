@@ -16,7 +16,7 @@ constexpr double kMebibyte = 1 << 20;
 constexpr size_t kObstructionsMax = 100;
 
 struct Measure {
-  int64_t Share::*value;
+  int64_t Share::* value;
   double distance_min;  // a smaller distance from the mean does not matter
   double unit_size;
   const char* unit;

@@ -8,7 +8,7 @@ namespace {
 
 using Share = BrokerShareFacts::Share;
 
-std::vector<BrokerShareFacts> shares(int64_t Share::*value, const std::vector<int64_t>& now,
+std::vector<BrokerShareFacts> shares(int64_t Share::* value, const std::vector<int64_t>& now,
                                      const std::vector<int64_t>& after) {
   std::vector<BrokerShareFacts> brokers(now.size());
   for (size_t i = 0; i < now.size(); ++i) {

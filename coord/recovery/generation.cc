@@ -14,7 +14,7 @@
 namespace quokka {
 namespace {
 
-void set_generation_flag(ZookeeperSession& session, int32_t number, bool znodes::Generation::*flag,
+void set_generation_flag(ZookeeperSession& session, int32_t number, bool znodes::Generation::* flag,
                          Function<void(Status)> done) {
   const auto edit = [number, flag](const StoredZnodes& now) -> Result<std::vector<ZkOp>> {
     Result<znodes::Generation> stored = znodes::parse_generation(now[0].data.value_or(""));

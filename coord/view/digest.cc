@@ -27,8 +27,10 @@ class MetadataHash {
   }
 
   template <class T>
-  requires std::has_unique_object_representations_v<T>
-  void add_one(const T& plain) { value_ = hash_of(value_) + hash_of(plain) * kOddFactor; }
+    requires std::has_unique_object_representations_v<T>
+  void add_one(const T& plain) {
+    value_ = hash_of(value_) + hash_of(plain) * kOddFactor;
+  }
   void add_one(const std::string& text) { add_one(std::hash<std::string>()(text)); }
   template <class T>
   void add_one(const std::vector<T>& list) {

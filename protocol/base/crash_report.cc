@@ -278,7 +278,7 @@ void report_crashes(std::string_view program) {
   ::backtrace(&frame, 1);
 
   static const SignalStack main_stack;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_sigaction = on_fatal_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   for (const int each : kFatalSignals) ::sigaction(each, &action, nullptr);
@@ -296,7 +296,7 @@ void abort_with(std::string_view reason) {
   crash_context().abort_reason = reason;
   write_to_crash_file([&](int descriptor) { write_abort_reason(descriptor, reason); });
   // Standard error may block, so the handler writes to it only when the file has the backtrace.
-  struct sigaction action {};
+  struct sigaction action{};
   ::sigaction(SIGABRT, nullptr, &action);
   if (action.sa_sigaction != on_fatal_signal || crash_context().file.empty())
     write_abort_reason(STDERR_FILENO, reason);

@@ -23,7 +23,9 @@ TEST(InvariantChecks, RunAfterEachEventOnlyWhileTheyAreOn) {
   EXPECT_EQ(core.checked_events, 0);
   {
     const InvariantChecks outer;
-    { const InvariantChecks inner; }
+    {
+      const InvariantChecks inner;
+    }
     core.on_event();
     EXPECT_EQ(core.checked_events, 2);
   }

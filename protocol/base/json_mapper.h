@@ -39,9 +39,7 @@ template <template <class...> class Template, class... Arguments>
 inline constexpr bool kIs<Template<Arguments...>, Template> = true;
 
 template <class Schema, class T>
-constexpr bool kHasNames = requires(T value) {
-  Schema::names(value);
-};
+constexpr bool kHasNames = requires(T value) { Schema::names(value); };
 
 template <class T>
 bool is_default(const T& value, const T& initial) {

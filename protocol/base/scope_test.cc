@@ -22,8 +22,7 @@ class ScopeTest : public testing::Test {
   Task schedule_each_kind() {
     scope->post([this] { ++runs; });
     scope->call_after(Duration::seconds(1), [this] { ++runs; });
-    scope->on_pool(
-        pool, [] { return 1; }, [this](int result) { runs += result; });
+    scope->on_pool(pool, [] { return 1; }, [this](int result) { runs += result; });
     return scope->bind([this] { ++runs; });
   }
   void run_all(Task bound) {

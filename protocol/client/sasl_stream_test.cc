@@ -22,8 +22,7 @@ struct EchoClient {
   void open() {
     if (connection) connection->disconnect("replaced");
     connection.reset();
-    sasl.emplace(
-        server, loop, [this] { return std::make_shared<const SaslLogin>(login); }, "test");
+    sasl.emplace(server, loop, [this] { return std::make_shared<const SaslLogin>(login); }, "test");
     ClientSettings settings{"b", 9092, "test"};
     settings.connect_timeout = settings.request_timeout = Duration::seconds(3);
     connection.emplace(loop, server.needs_sasl ? *sasl : static_cast<Streams&>(server), settings);

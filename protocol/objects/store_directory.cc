@@ -30,7 +30,7 @@ bool errno_means_absent() { return errno == ENOENT || errno == ENOTDIR; }
 
 bool is_directory_entry(DIR* directory, const dirent& entry) {
   if (entry.d_type != DT_UNKNOWN && entry.d_type != DT_LNK) return entry.d_type == DT_DIR;
-  struct stat status {};
+  struct stat status{};
   return ::fstatat(::dirfd(directory), entry.d_name, &status, 0) == 0 && S_ISDIR(status.st_mode);
 }
 
@@ -41,7 +41,7 @@ StoreFile::~StoreFile() {
 }
 
 Result<int64_t> StoreFile::bytes() const {
-  struct stat status {};
+  struct stat status{};
   if (::fstat(descriptor_, &status) != 0) return error_of_errno();
   return int64_t{status.st_size};
 }
@@ -85,14 +85,14 @@ Result<StoreDirectory> StoreDirectory::open(const std::string& root) {
 Result<std::optional<StoreFile>> StoreDirectory::open_file(const std::string& path) const {
   StoreFile file(::openat(root_.descriptor(), path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.descriptor() < 0 && errno_means_absent()) return std::optional<StoreFile>();
-  struct stat status {};
+  struct stat status{};
   if (file.descriptor() < 0 || ::fstat(file.descriptor(), &status) != 0) return error_of_errno();
   if (!S_ISREG(status.st_mode)) return std::optional<StoreFile>();
   return std::optional(std::move(file));
 }
 
 Result<std::optional<StoreFileFacts>> StoreDirectory::file_facts(const std::string& path) const {
-  struct stat status {};
+  struct stat status{};
   if (::fstatat(root_.descriptor(), path.c_str(), &status, 0) != 0 && !errno_means_absent())
     return error_of_errno();
   if (!S_ISREG(status.st_mode)) return std::optional<StoreFileFacts>();

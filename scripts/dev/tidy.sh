@@ -9,9 +9,8 @@ cd "$(dirname "$0")/../.."
 command -v python3 > /dev/null || { echo "tidy: python3 is needed: apt-get install python3-minimal" >&2; exit 1; }
 PATH=$PWD/build/python-tools/bin:$PATH
 failed=0 missing=""
-# Debian 12 has version 14, whose formatting is binding. Debian 13 has 19.
-llvm=14
-if ! command -v clang-format-14 > /dev/null && command -v clang-format-19 > /dev/null; then llvm=19; fi
+# Each version of clang-format formats differently, so only this one is accepted.
+llvm=22
 
 newer_files() {  # patterns...
   git ls-files --cached --others --exclude-standard -- "$@" | sort -u | grep -vxFf scripts/older-files.txt | while read -r file; do
@@ -48,11 +47,7 @@ for tests in scripts/dev/*_test.py scripts/bench_test.py; do
   python3 -B "$tests" 2>&1 | sed "/^OK$/d;/^Ran /d;/^[-.]*$/d" || failed=1
 done
 python3 scripts/dev/check_links.py || failed=1
-if [ $llvm = 14 ]; then
-  check "$sources" 100 clang-format-14 --dry-run --Werror
-else
-  echo "tidy: formatting is not checked, because clang-format $llvm formats differently from version 14"
-fi
+check "$sources" 100 "clang-format-$llvm" --dry-run --Werror
 if command -v "clang-tidy-$llvm" > /dev/null; then
   python3 scripts/dev/run_clang_tidy.py "clang-tidy-$llvm" || failed=1
 else

@@ -13,7 +13,7 @@ namespace quokka {
 
 Result<MappedFile> MappedFile::open(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  struct stat status {};
+  struct stat status{};
   const bool is_there = file >= 0 && ::fstat(file, &status) == 0;
   const auto size = static_cast<size_t>(status.st_size);
   // An empty file cannot be mapped.

@@ -78,15 +78,16 @@ struct TypedRecord {
 };
 
 template <class Key, class Value>
-constexpr TypedRecord kTyped{
-    Key::kType,
-    [](Bytes bytes) -> Result<StoredPart> {
-      Arena arena = Arena::for_frame(bytes.size());
-      const Result<Key> key = decode<Key>(bytes.subspan(2), 0, arena);
-      if (!key) return Error{ErrorCode::INVALID_RECORD, key.error().message};
-      return StoredPart{Key::kType, boost::json::serialize(json_of(*key, 0))};
-    },
-    part_of<Value>};
+constexpr TypedRecord kTyped{Key::kType,
+                             [](Bytes bytes) -> Result<StoredPart> {
+                               Arena arena = Arena::for_frame(bytes.size());
+                               const Result<Key> key = decode<Key>(bytes.subspan(2), 0, arena);
+                               if (!key)
+                                 return Error{ErrorCode::INVALID_RECORD, key.error().message};
+                               return StoredPart{Key::kType,
+                                                 boost::json::serialize(json_of(*key, 0))};
+                             },
+                             part_of<Value>};
 
 constexpr TypedRecord kTypedGroupRecords[] = {
     kTyped<ShareGroupMemberMetadataKey, ShareGroupMemberMetadataValue>,

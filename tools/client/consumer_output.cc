@@ -26,7 +26,7 @@ constexpr Duration kReaderGrace = Duration::millis(500);
 
 ConsumerOutput::ConsumerOutput(int fd, WhileWriting while_writing)
     : fd_(fd), while_writing_(std::move(while_writing)) {
-  struct stat file {};
+  struct stat file{};
   can_block_ = ::fstat(fd, &file) != 0 || !S_ISREG(file.st_mode);
   // A terminal that polls as writable may still block a write, so it is opened again as
   // non-blocking. For a pipe or a socket, a write of PIPE_BUF bytes after poll() does not block.

@@ -124,10 +124,9 @@ Status alter_offsets(BlockingClient& client, const std::string& group,
   if (offsets.empty()) return {};
   std::vector<TopicPartition> names;
   for (const auto& [name, offset] : offsets) names.push_back(name);
-  ByTopic<Topic, Partition> wanted(names, &Topic::topic_name, &Topic::partitions,
-                                   [&](const TopicPartition& name) {
-                                     return Partition{name.partition, offsets.at(name)};
-                                   });
+  ByTopic<Topic, Partition> wanted(
+      names, &Topic::topic_name, &Topic::partitions,
+      [&](const TopicPartition& name) { return Partition{name.partition, offsets.at(name)}; });
   AlterShareGroupOffsetsRequest request;
   request.group_id = group;
   request.topics = wanted.topics;

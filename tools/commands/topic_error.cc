@@ -40,8 +40,8 @@ std::string error_names(const Error& error) {
 }  // namespace
 
 bool have_same_destination(int out_fd, int error_fd) {
-  struct stat out {};
-  struct stat error {};
+  struct stat out{};
+  struct stat error{};
   return ::fstat(out_fd, &out) == 0 && ::fstat(error_fd, &error) == 0 &&
          out.st_dev == error.st_dev && out.st_ino == error.st_ino;
 }

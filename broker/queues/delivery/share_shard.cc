@@ -25,9 +25,7 @@ void ShareShard::handle(ShareRequest request, ShareResponded done) {
     // Clients retry at once after the session limit, so the response waits as an empty fetch does.
     const bool waits = status.code() == ErrorCode::SHARE_SESSION_LIMIT_REACHED;
     loop_.call_after(waits ? std::min(request.wait_max, Duration::seconds(5)) : Duration(),
-                     [status, done = std::move(done)]() mutable {
-                       done({status, {}, {}});
-                     });
+                     [status, done = std::move(done)]() mutable { done({status, {}, {}}); });
     return;
   }
   Session& session = (*found)->second;

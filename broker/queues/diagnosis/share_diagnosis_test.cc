@@ -52,8 +52,7 @@ TEST(ShareMetrics, TheBacklogLeavesOutFinishedAndDeletedRecords) {
   position.end = Offset(20);
   position.is_end_current = true;
   const std::string text = rendered([&](MetricSink& sink) {
-    write_lag_metrics(
-        {{sum_up_lag(group)}, ""}, false, [](const GroupLag&) { return true; }, sink);
+    write_lag_metrics({{sum_up_lag(group)}, ""}, false, [](const GroupLag&) { return true; }, sink);
   });
   EXPECT_THAT(text, HasSubstr(R"(kafka_sharegroup_backlog{group="workers",topic="jobs"} 4)"));
   EXPECT_THAT(text, Not(HasSubstr("kafka_consumergroup_lag")));

@@ -54,8 +54,8 @@ void reply_with_share_states(CallPtr call, const Request& request, ResultAt resu
 template <class Response, class Request>
 void deny_share_state_call(CallPtr call, Decoded<Request> decoded, ErrorCode error) {
   const Result<ShareState> denied = Error{error, ""};
-  reply_with_share_states<Response>(
-      std::move(call), decoded.request, [&](size_t) -> const auto& { return denied; });
+  reply_with_share_states<Response>(std::move(call), decoded.request,
+                                    [&](size_t) -> const auto& { return denied; });
 }
 
 template <class Response, ShareStateOperation::Kind kKind, class Request>
@@ -73,8 +73,8 @@ void serve_share_state_call(CallPtr call, Decoded<Request> decoded, ShareCoordin
   run_share_state_operations(
       coordinator, std::move(operations),
       [call = std::move(call), decoded = std::move(decoded)](ShareStateResults results) mutable {
-        reply_with_share_states<Response>(
-            std::move(call), decoded.request, [&](size_t i) -> const auto& { return results[i]; });
+        reply_with_share_states<Response>(std::move(call), decoded.request,
+                                          [&](size_t i) -> const auto& { return results[i]; });
       });
 }
 

@@ -134,7 +134,7 @@ class TieredBroker {
   void lead(int epoch, int index = 0) { take_role(kOne, epoch, index); }
   void follow(int epoch) { take_role(kTwo, epoch, 0); }
   template <class Value>
-  void configure(Value LogConfig::*key, std::type_identity_t<Value> value) {
+  void configure(Value LogConfig::* key, std::type_identity_t<Value> value) {
     LogConfig config = *on.config;
     config.*key = value;
     on.set_config(config);

@@ -11,13 +11,13 @@ namespace {
 
 constexpr PlanGoals kEvenOut{.even_out = true};
 
-double mean_of(const std::vector<BrokerShare>& shares, int64_t BrokerShare::*field) {
+double mean_of(const std::vector<BrokerShare>& shares, int64_t BrokerShare::* field) {
   double total = 0;
   for (const BrokerShare& share : shares) total += static_cast<double>(share.*field);
   return total / static_cast<double>(shares.size());
 }
 
-void expect_even(const std::vector<BrokerShare>& shares, int64_t BrokerShare::*field) {
+void expect_even(const std::vector<BrokerShare>& shares, int64_t BrokerShare::* field) {
   const double mean = mean_of(shares, field);
   for (const BrokerShare& share : shares)
     EXPECT_NEAR(static_cast<double>(share.*field), mean, std::max(mean / 10, 1.0));

@@ -111,8 +111,7 @@ RestoreRunReport RestoreWorld::run() {
 
 void RestoreWorld::begin() {
   for (const auto& each : cluster_.brokers) each->start();
-  if (!cluster_.run_until(
-          kRestLimit, [this] { return checker_.unrest().empty(); }, kRestInterval))
+  if (!cluster_.run_until(kRestLimit, [this] { return checker_.unrest().empty(); }, kRestInterval))
     cluster_.violated("liveness at the start: " + checker_.unrest());
   if (const auto id = znodes::parse_cluster_id(cluster_.znode(znodes::kClusterId)))
     cluster_id_ = *id;

@@ -53,7 +53,7 @@ std::string broker_table(const BalanceReport& report) {
   if (report.brokers.empty()) return "";
   TextRows rows;
   for (const BrokerReport& broker : report.brokers) {
-    const auto change = [&](int64_t BrokerShare::*field, std::string (*text_of_value)(int64_t)) {
+    const auto change = [&](int64_t BrokerShare::* field, std::string (*text_of_value)(int64_t)) {
       const std::string now = text_of_value(broker.now.*field);
       const std::string after = text_of_value(broker.after.*field);
       return now == after ? now : now + " -> " + after;

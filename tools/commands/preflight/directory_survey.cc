@@ -38,7 +38,7 @@ Account account_of(uid_t uid) {
 void require_access(const std::string& path, int wanted, const Account& user,
                     DirectoryFacts& facts) {
   bool is_allowed = true;  // also if the broker has deleted the file meanwhile
-  struct stat status {};
+  struct stat status{};
   if (user.uid == ::geteuid()) {
     is_allowed = ::faccessat(AT_FDCWD, path.c_str(), wanted, AT_EACCESS) == 0 || errno == ENOENT;
   } else if (user.uid != 0 && ::stat(path.c_str(), &status) == 0) {
@@ -81,12 +81,12 @@ std::optional<Account> find_account(const std::string& user) {
 }
 
 Result<DirectoryFacts> survey_directory(const std::string& path, std::optional<Account> user) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return invalid_config(std::strerror(errno));
   if (!S_ISDIR(status.st_mode)) return invalid_config(std::strerror(ENOTDIR));
   if (!user) user = account_of(::geteuid() == 0 ? status.st_uid : ::geteuid());
   DirectoryFacts facts{path, user->name, account_of(status.st_uid).name};
-  struct statvfs mount {};
+  struct statvfs mount{};
   facts.is_read_only_mount =
       ::statvfs(path.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
 

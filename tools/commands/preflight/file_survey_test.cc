@@ -45,7 +45,7 @@ TEST(DirectorySurvey, FindsTheFilesThatTheUserCannotWrite) {
   for (const char* entry : {"", "/orders-0", "/meta.properties"})
     ::chmod((path + entry).c_str(), 0777);
   ::chmod(segment.c_str(), 0664);
-  struct stat status {};
+  struct stat status{};
   ::stat(segment.c_str(), &status);
 
   const Result<DirectoryFacts> own = survey_directory(path, std::nullopt);
