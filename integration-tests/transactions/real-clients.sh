@@ -18,7 +18,7 @@ javac -proc:none -cp "$build/kafka-tree/libs/*" -d "$clients" "$here/java/Driver
 go -C "$here/go" build -buildvcs=false -o "$clients/go-driver" .
 [ -x "$clients/venv/bin/pip" ] || python3 -m venv "$clients/venv"
 "$clients/venv/bin/pip" install --quiet --disable-pip-version-check --only-binary :all: \
-  confluent-kafka==2.16.2 aiokafka==0.14.0
+  confluent-kafka==2.16.2 aiokafka==0.15.0
 [ -d "$clients/node_modules/kafkajs" ] || npm install --prefix "$clients" kafkajs@2.2.4
 
 export NODE_PATH=$clients/node_modules PYTHONPATH=$here/../queues
