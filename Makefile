@@ -56,10 +56,10 @@ ifeq ($(filter 0 1,$(PGO)),)
   $(error PGO is 0 or 1; not '$(PGO)')
 endif
 PREFIX ?= /usr/local
-# Version 19 is the one that CI uses. It needs a sixth less time than version 14.
+# Version 22 is the one that CI uses, and the oldest that the build accepts.
 ifndef CLANGXX
-  CLANGXX := $(notdir $(firstword $(foreach name,clang++-19 clang++ clang++-18 clang++-16 clang++-14, \
-    $(shell command -v $(name)))))
+  CLANGXX := $(shell for name in clang++-22 clang++; do \
+    version=$$($$name -dumpversion 2> /dev/null) && [ "$${version%%.*}" -ge 22 ] && echo $$name && break; done)
 endif
 CCACHE ?= $(shell command -v ccache)
 FUZZ_SECONDS ?= 60
@@ -71,14 +71,14 @@ COMMIT ?= $(shell git rev-parse --short=7 HEAD 2> /dev/null || echo unknown)
 
 # CPPFLAGS, CXXFLAGS and LDFLAGS are left to the user, and follow these flags.
 DEFINES := -I. -DBOOST_ASIO_NO_DEPRECATED -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXTERNAL -DTHREADED
-LANGUAGE_FLAGS := -std=c++20 -pthread
+LANGUAGE_FLAGS := -std=c++23 -pthread
 FLAGS :=
 LINK_FLAGS := -Wl,--build-id
 # clang 19's -Wshadow reports each capture of a structured binding under its own name.
 WARNINGS := -Wall -Wextra -Wconversion $(if $(filter shipped guards,$(VARIANT)),-Wshadow)
 ifeq ($(WERROR),1)
   # A new warning of another clang version must not fail a user's check.sh.
-  WARNINGS += $(if $(filter release shipped debug-clang++-19,$(VARIANT) $(VARIANT)-$(CLANGXX)),-Werror)
+  WARNINGS += $(if $(filter release shipped debug-clang++-22,$(VARIANT) $(VARIANT)-$(CLANGXX)),-Werror)
 else ifeq ($(VARIANT),release)
   # The analyses behind g++'s warnings would lengthen the quick start.
   WARNINGS :=
@@ -87,7 +87,7 @@ LIBS := -lboost_program_options -lboost_json -lzookeeper_mt -lisal -lz -lsnappy 
 
 # Tests are compiled without optimization, which halves their build time.
 TEST_CXXFLAGS :=
-# clang 19 reports a deprecated call inside std::stable_sort of libstdc++ 12.
+# clang reports the std::aligned_storage inside Boost.Beast 1.81 as deprecated.
 CLANG_FLAGS := -fpch-instantiate-templates -Wno-sign-conversion -Wno-unused-lambda-capture \
   -Wno-missing-field-initializers -Wno-deprecated-declarations
 # g++ needs longer for the release build, but is used if there is no clang, or with `make CXX=g++`.
@@ -116,9 +116,6 @@ else ifneq ($(filter release shipped guards,$(VARIANT)),)
     # These warnings depend on what g++ inlines, so a change elsewhere can cause a false one.
     FLAGS += $(addprefix -Wno-error=,free-nonheap-object use-after-free dangling-pointer nonnull \
       format-truncation stringop-truncation)
-    # spdlog is compiled in, because its shared library needs a newer libstdc++ than RHEL 9 has.
-    DEFINES := $(filter-out -DSPDLOG_COMPILED_LIB,$(DEFINES))
-    LIBS := $(filter-out -lspdlog,$(LIBS))
     # _FORTIFY_SOURCE needs optimization.
     TEST_CXXFLAGS += -U_FORTIFY_SOURCE
   endif
@@ -158,6 +155,12 @@ endif
 ifdef CROSS
 include scripts/package/cross.mk
 endif
+# Both compilers use the standard library of this g++. By itself, clang finds only a GCC below /usr.
+GXX ?= $(if $(findstring clang,$(CXX)),g++,$(CXX))
+GXX_VERSION := $(shell $(GXX) -dumpfullversion 2> /dev/null)
+GXX_VERSION_MIN ?= 16
+GCC_OF_CLANG := --gcc-install-dir=$(realpath $(dir $(shell $(GXX) -print-libgcc-file-name 2> /dev/null)))
+FLAGS += $(if $(findstring clang,$(CXX)),$(GCC_OF_CLANG))
 COMPILER = $(CXX) $(DEFINES) $(CPPFLAGS) $(LANGUAGE_FLAGS) $(WARNINGS) $(FLAGS) $(CXXFLAGS)
 
 # mold takes a tenth of the default linker's time.
@@ -188,6 +191,7 @@ HOT := $(HOT_FOLDERS:%=%/%) $(addprefix broker/handlers/,dispatch.cc fetch.cc fe
 BATCH ?= $(if $(filter integration-tests/%,$(1)),24,80)
 empty :=
 space := $(empty) $(empty)
+comma := ,
 # A batch is one word: a.cc|b.cc|c.cc.
 batches_in_order = $(if $(1),$(subst $(space),|,$(wordlist 1,$(BATCH),$(1))) \
   $(call batches_in_order,$(wordlist 2,$(words $(1)),$(wordlist $(BATCH),$(words $(1)),$(1)))))
@@ -256,7 +260,9 @@ WITH_HUGE_PAGES := GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 $(OUT)/precompiled_test.%: PRECOMPILED_FLAGS := $(TEST_CXXFLAGS)
 $(OUT)/cold/precompiled.%: PRECOMPILED_FLAGS := $(COLD_OPTIMIZATION)
 $(OUT)/%.h.gch: scripts/dev/$$(notdir $$*).h $(OUT)/compile-flags
-	$(if $(CXX),,$(error VARIANT=$(VARIANT) needs clang, which scripts/check.sh installs))
+	$(if $(CXX),,$(error VARIANT=$(VARIANT) needs clang 22 or newer, which scripts/check.sh installs))
+	$(if $(shell [ 0$(firstword $(subst ., ,$(GXX_VERSION))) -ge $(GXX_VERSION_MIN) ] || echo older), \
+	  $(error the build needs GCC $(GXX_VERSION_MIN) or newer, but $(GXX) is $(or $(GXX_VERSION),missing). See docs/guides/install.md))
 	@mkdir -p $(@D)
 	@echo "c++   $<"
 	@$(COMPILER) $(PRECOMPILED_FLAGS) $(if $(filter $(@:.h.gch=.o),$(INLINE_CODE) $(TEST_INLINE_CODE)),-fpch-codegen) \
@@ -319,7 +325,7 @@ endif
 # These two files hold the flags of the last build, and are rewritten only when the flags differ.
 # All objects depend on the first through the precompiled headers, and the programs on the second.
 # WARNINGS is left out because it changes no object, so WERROR=1 alone rebuilds nothing.
-compile-flags := $(strip $(filter-out $(WARNINGS),$(COMPILER)) tests: $(TEST_CXXFLAGS) \
+compile-flags := $(strip $(filter-out $(WARNINGS),$(COMPILER)) gcc: $(GXX_VERSION) tests: $(TEST_CXXFLAGS) \
   $(if $(filter release shipped,$(VARIANT)),cold: $(COLD_OPTIMIZATION) hot: $(HOT)) \
   $(if $(filter asan,$(VARIANT)),fuzzed: $(COVERAGE) $(sort $(FUZZED))))
 link-flags := $(strip $(if $(filter shipped,$(VARIANT)),PGO=$(PGO)) $(QUICK_LINKER) $(LINK_FLAGS) $(LDFLAGS) $(LIBS))
@@ -375,10 +381,12 @@ $(OUT)/quokka-broker $(OUT)/portable/quokka-broker: $(OUT)/broker/main.o $(BROKE
 $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o \
   $(call objects,$(filter tools/% protocol/%,$(HOT_SOURCES))) $(INLINE_CODE) $(call archives,tools coord protocol)
 	$(LINK) $(LIBS)
+# A server rarely has the libstdc++ of the compiler, so `make install` puts a copy into this folder.
+RUNTIME_FOLDER := $(if $(filter shipped,$(VARIANT)),lib/quokka)
+$(PROGRAMS): private LINK_FLAGS += $(if $(RUNTIME_FOLDER),-Wl$(comma)-rpath$(comma)'$$ORIGIN/../$(RUNTIME_FOLDER)')
 # The programs of `make tar` load the libraries in the archive. OpenSSL is linked statically and not
 # exported, so that the machine's Kerberos library and libcurl can load their own version.
 PORTABLE_PROGRAMS := $(PROGRAMS:$(OUT)/%=$(OUT)/portable/%)
-$(PORTABLE_PROGRAMS): $(OUT)/scripts/package/older_libstdcxx.o
 $(PORTABLE_PROGRAMS): private LINK_FLAGS += -Wl,--exclude-libs,libssl.a:libcrypto.a,--disable-new-dtags,-rpath,'$$ORIGIN/../libs'
 # mold runs out of memory on this link.
 $(PORTABLE_PROGRAMS): private QUICK_LINKER :=
@@ -401,7 +409,7 @@ $(INTEGRATION_PROGRAMS): $(OUT)/%/integration-tests: $$(call objects,$$(wildcard
 PRELOAD_LIBRARIES := $(patsubst integration-tests/faults/preload/%.cc,$(OUT)/integration-tests/faults/%.so,$(PRELOADS))
 $(PRELOAD_LIBRARIES): $(OUT)/integration-tests/faults/%.so: integration-tests/faults/preload/%.cc $(OUT)/compile-flags
 	@mkdir -p $(@D)
-	@echo "link  $@"; $(CXX) -std=c++20 -O1 -Wall -Wextra -Wconversion -Wshadow -shared -fPIC -o $@ $<
+	@echo "link  $@"; $(CXX) $(filter $(GCC_OF_CLANG),$(FLAGS)) -std=c++23 -O1 -Wall -Wextra -Wconversion -Wshadow -shared -fPIC -o $@ $<
 $(patsubst %,$(OUT)/integration-tests/%/integration-tests,faults links situations): $(PRELOAD_LIBRARIES)
 FAULT_MATRIX := $(OUT)/integration-tests/faults/matrix
 $(FAULT_MATRIX): $(OUT)/integration-tests/faults/main.o $(call archives,$(ROOMS))
@@ -531,17 +539,17 @@ check:
 	@scripts/check.sh --no-install
 
 tidy:
-	@CPPFLAGS="$(DEFINES)" scripts/dev/tidy.sh $(if $(filter required,$(LINTERS)),--require-linters)
+	@CPPFLAGS="$(DEFINES) $(GCC_OF_CLANG)" scripts/dev/tidy.sh $(if $(filter required,$(LINTERS)),--require-linters)
 # Also checks the files that have passed before.
 clang-tidy-all:
-	@CPPFLAGS="$(DEFINES)" python3 scripts/dev/run_clang_tidy.py --all clang-tidy-22
+	@CPPFLAGS="$(DEFINES) $(GCC_OF_CLANG)" python3 scripts/dev/run_clang_tidy.py --all clang-tidy-22
 format:
-	@CPPFLAGS="$(DEFINES)" scripts/dev/tidy.sh --fix
+	@CPPFLAGS="$(DEFINES) $(GCC_OF_CLANG)" scripts/dev/tidy.sh --fix
 # Editors and clangd read this file. It lists each source alone, although the build uses batches.
 compile_commands.json:
 	@{ separator='['; for source in $(SOURCES); do \
 	  printf '%s\n{"directory": "%s", "file": "%s", "command": "%s -c %s"}' "$$separator" '$(CURDIR)' $$source \
-	    '$(CXX) $(DEFINES) -std=c++20 -Wall -Wextra' $$source; separator=,; done; printf '\n]\n'; } > $@
+	    '$(CXX) $(DEFINES) $(filter $(GCC_OF_CLANG),$(FLAGS)) -std=c++23 -Wall -Wextra' $$source; separator=,; done; printf '\n]\n'; } > $@
 # Prints each batch on a line, for run_clang_tidy.py.
 batches:
 	@printf '%s\n' $(foreach batch,$(BATCHES),'$(batch)')
@@ -570,6 +578,10 @@ COMPLETIONS := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 install: all
 	install -d "$(BIN)" "$(SHARED)/scripts" "$(SHARED)/config"
 	install -m 755 $(PROGRAMS) "$(BIN)"
+ifneq ($(RUNTIME_FOLDER),)
+	install -D -m 644 --strip --strip-program=$(BINUTILS_PREFIX)strip "$$($(GXX) -print-file-name=libstdc++.so.6)" \
+	  "$(DESTDIR)$(PREFIX)/$(RUNTIME_FOLDER)/libstdc++.so.6"
+endif
 	install -m 755 $(USER_SCRIPTS) "$(SHARED)/scripts"
 	@# Existing configuration files are kept, because the user may have edited them.
 	for file in config/*; do [ -e "$(SHARED)/$$file" ] || install -m 644 "$$file" "$(SHARED)/config" || exit 1; done

@@ -15,7 +15,9 @@ has_program() {  # any of these names...
 }
 
 # shellcheck disable=SC2086
-preprocesses() { g++ -std=c++20 ${CPPFLAGS:-} -E -x c++ - > /dev/null 2>&1; }
+preprocesses() { g++ -std=c++23 ${CPPFLAGS:-} -E -x c++ - > /dev/null 2>&1; }
+
+has_gcc() { printf '#if __GNUC__ < 16\n#error\n#endif\n' | preprocesses; }
 
 has_header() {  # all of these headers...
   printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$@" | preprocesses
@@ -32,6 +34,8 @@ has_java() { has_program java || [ -x "${JAVA_HOME:-/nonexistent}/bin/java" ]; }
 has_zookeeper() { [ -r "${ZOOKEEPER_JAR:-/usr/share/java/zookeeper.jar}" ]; }
 has_file() { compgen -G "$1" > /dev/null; }
 has_sasl_gssapi() { has_file '/usr/lib*/*/sasl2/libgssapi*' || has_file '/usr/lib*/sasl2/libgss*'; }
+has_python() { python3 -c 'import sys; sys.exit(sys.version_info < (3, 15))' 2> /dev/null; }
+has_jdk() { javac --release 25 -version > /dev/null 2>&1; }
 has_venv() { python3 -c 'import ensurepip' 2> /dev/null; }
 
 clang_of_build() { MAKEFLAGS="" make -s print-clang 2> /dev/null; }
@@ -59,12 +63,15 @@ build_jobs() {
 #   need := name '|' command that checks for it ('|' apt's packages for it)+
 #
 # The first set of packages that apt offers is installed. A name that ends with '?' is optional.
+# A need without packages is only checked.
 compiler_needs() {
-  echo "g++ with C++20|preprocesses|g++
+  echo "g++ 16 or newer, which scripts/package/install-gcc.sh installs on Debian 12|has_gcc|
 make|has_program make|make"
 }
 
-quick_compiler_needs() { echo "clang 19, for a quicker build?|has_program clang++-19|clang-19"; }
+system_compiler_needs() { echo "Debian's g++|has_file /usr/bin/g++|g++"; }
+
+quick_compiler_needs() { echo "clang 22, for a quicker build?|has_clang|clang-22"; }
 
 library_needs() {
   local version boost=""
@@ -105,8 +112,8 @@ ps|has_program ps|procps"
 }
 
 test_needs() {
-  echo "clang|has_clang|clang
-Java at /usr/bin/java|has_file /usr/bin/java|default-jre-headless
+  echo "clang 22 or newer|has_clang|clang-22
+Java on the PATH|has_program java|default-jre-headless
 ZooKeeper at /usr/share/java/zookeeper.jar|has_file /usr/share/java/zookeeper.jar|libzookeeper-java
 GoogleTest|has_header gtest/gtest.h gmock/gmock.h|libgtest-dev libgmock-dev
 librdkafka|has_header librdkafka/rdkafkacpp.h|librdkafka-dev
@@ -116,7 +123,7 @@ kadmin.local|has_file /usr/sbin/kadmin.local|krb5-admin-server
 kinit|has_program kinit|krb5-user
 the GSSAPI plugin of Cyrus SASL|has_sasl_gssapi|libsasl2-modules-gssapi-mit
 openssl|has_program openssl|openssl
-Python 3|has_program python3|python3
+Python 3.15 or newer, as python3|has_python|
 git|has_program git|git
 ChromeDriver, for the tests of the dashboard?|has_program chromedriver|chromium-driver
 ccache?|has_program ccache|ccache
@@ -152,7 +159,7 @@ bare_system_needs() {
 }
 
 arm64_needs() {
-  echo "g++ for arm64|has_program aarch64-linux-gnu-g++|g++-aarch64-linux-gnu
+  echo "binutils for arm64|has_program aarch64-linux-gnu-strip|binutils-aarch64-linux-gnu
 qemu-user|has_program qemu-aarch64|qemu-user"
 }
 
@@ -165,7 +172,7 @@ mkfs.ext4|has_program mkfs.ext4 /usr/sbin/mkfs.ext4|e2fsprogs"
 }
 
 client_needs() {
-  echo "javac|has_program javac|default-jdk-headless
+  echo "javac 25 or newer|has_jdk|openjdk-25-jdk-headless
 Python's venv|has_venv|python3-venv"
 }
 
@@ -249,7 +256,8 @@ provide() {  # tables...
     unmet=$(unmet_needs "$@")
   fi
   sed -n "s/^\([^|]*\)?|.*/$PROGRAM: going on without \1/p" <<< "$unmet"
-  required=$(sed -E '/^[^|]*\?\|/d; s/^([^|]*)\|([^|]*).*/  \1 (on Debian: \2)/' <<< "$unmet")
+  required=$(sed -E -e '/^[^|]*\?\|/d' -e 's/^([^|]*)\|$/  \1/' \
+    -e 's/^([^|]*)\|([^|]*).*/  \1 (on Debian: \2)/' <<< "$unmet")
   [ -z "$required" ] || fail "these programs, or libraries with their headers, are missing:
 $required
 Install them, from source if your distribution lacks them, and run this again. CPPFLAGS and LDFLAGS
@@ -283,9 +291,10 @@ unpack_prometheus() {
   rm -rf "$work"
 }
 
-# Installs one version of a program that Debian does not have into a folder of build/.
+# Installs one version of a program that Debian does not have. A relative folder is one of build/.
 install_from_conda_forge() {  # folder, package, version, further packages...
-  local target=$PWD/build/$1 installer output
+  local target=$1 installer output
+  [[ $target == /* ]] || target=$PWD/build/$1
   if compgen -G "$target/conda-meta/$2-$3-*.json" > /dev/null; then return; fi
   if ! installer=$(command -v micromamba || command -v mamba || command -v conda); then
     echo "$PROGRAM: $2 needs micromamba, mamba or conda" >&2
@@ -298,6 +307,14 @@ install_from_conda_forge() {  # folder, package, version, further packages...
     echo "$PROGRAM: $2 cannot be installed: $(tail -n 3 <<< "$output")" >&2
     return 1
   fi
+}
+
+install_gcc_from_conda_forge() {  # folder, conda's name of the architecture, version
+  local target=$1
+  [[ $target == /* ]] || target=$PWD/build/$1
+  install_from_conda_forge "$target" "gxx_impl_linux-$2" "$3" || return
+  # This file would make every program look for its libraries in the compiler's directory.
+  rm -f "$target"/lib/gcc/*/*/specs
 }
 
 # Installs the S3 server of integration-tests/tiering/ and the benchmarks.

@@ -46,7 +46,7 @@ ROOT = Certificate("", CA)
 def line(*extensions, common_name="app"):
     """A chain with these extensions, from the root over ca1, ca2 and so on down to the leaf."""
     labels = ["root", *(f"ca{n}" for n in range(1, len(extensions) - 1)), "leaf"]
-    certificates = map(Certificate, ["", *labels], extensions)
+    certificates = map(Certificate, ["", *labels[:-1]], extensions, strict=True)
     chain = Chain(dict(zip(labels, certificates, strict=True)))
     return chain.having("leaf", subject=f"/CN={common_name}")
 

@@ -133,6 +133,6 @@ def is_admitted(client, address, uses_tls, credentials):
                     authenticate(connection, client, credentials)
                 if not may_describe_acls(connection):
                     return False
-            except (ConnectionError, ssl.SSLError):
+            except ConnectionError, ssl.SSLError:
                 return False
         return True

@@ -61,8 +61,10 @@ class ArchiveTest(ContainerTest):
         self.assertEqual(system.status(), 0, system.output())
 
     def test_newer_glibc_is_rejected(self):
-        library = run(["g++", "-print-file-name=libstdc++.so.6"]).strip()
-        check = [TREE / "scripts/package/check-symbol-versions.sh", library]
+        program = self.new_directory() / "program"
+        source = "#include <cstdlib>\nint main() { return arc4random(); }"
+        run(["g++", "-x", "c++", "-", "-o", program], input=source)
+        check = [TREE / "scripts/package/check-symbol-versions.sh", program]
         result = subprocess.run(check, capture_output=True, text=True)
         self.assertEqual(result.returncode, 1)
         self.assertRegex(result.stderr, "GLIBC_2.36.*arc4random")
@@ -103,5 +105,6 @@ class ArchiveTest(ContainerTest):
         self.assertEqual(records, run(["seq", "1000"]))
         libraries = system.execute("cat $(grep -ls libcurl /proc/[0-9]*/maps)", as_root=True)
         self.assertIn(f"{GLIBC}/libc.so.6", libraries)
-        self.assertIn("/older/libstdcxx/lib/libstdc++.so.6.0.29", libraries)
+        self.assertIn("/older/libstdcxx/lib/libgcc_s.so.1", libraries)
+        self.assertIn("/libs/libstdc++.so.6", libraries)
         self.assertIn("/older/libcurl/lib/libcurl.so", libraries)

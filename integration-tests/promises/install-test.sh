@@ -158,6 +158,8 @@ rm "$work/clone"/build/quokka_0.install-test_*.deb
 mv "$work/clone"/build/quokka-dbgsym_0.install-test_*.deb "$work/symbols.deb"
 first_use "$work/debian/usr" 1
 check_hardening "$work/debian/usr"
+ldd "$work/debian/usr/bin/quokka-broker" | grep -F "libstdc++.so.6 => $work/debian/" > /dev/null ||
+  fail "the package's broker does not load the package's libstdc++"
 check_crash "$work/debian/usr" dpkg-deb --extract "$work/symbols.deb" "$work/debian"
 grep -qx "log.dirs=/var/lib/quokka" "$work/debian/etc/quokka/server.properties" ||
   fail "the package's broker has no lasting log directory"
@@ -186,8 +188,8 @@ mv "$work/clone"/build/quokka-0.install-test-linux-*.symbols.tgz "$work/symbols.
 unpacked=$work/quokka-0.install-test
 of_machine=$(ldd "$unpacked"/bin/quokka-{broker,tools} | sed -nE 's/.* => ([^ ]+).*/\1/p' |
   grep -vF "$unpacked/" | xargs -n 1 basename | sort -u | xargs)
-[ "$of_machine" = "libc.so.6 libgcc_s.so.1 libm.so.6 libstdc++.so.6" ] ||
-  fail "the archive needs other libraries of this machine than the C++ runtime: $of_machine"
+[ "$of_machine" = "libc.so.6 libgcc_s.so.1 libm.so.6" ] ||
+  fail "the archive needs other libraries of this machine than glibc and libgcc_s: $of_machine"
 first_use "$unpacked" 1
 check_hardening "$unpacked"
 check_crash "$unpacked" tar -xzf "$work/symbols.tgz" -C "$work"

@@ -10,9 +10,6 @@
 //
 // Anything can change during a co_await, so check epochs and look up shared state again after it
 // (hazard A12). A reference parameter must outlive the Async.
-//
-// g++ 12 destroys braced temporaries and lambdas twice if they are in a co_await expression, and
-// misplaces a co_await within a condition. Write each one as a whole statement or initializer.
 #pragma once
 
 #include <coroutine>

@@ -1,5 +1,6 @@
 """Minimal programs that only move the bytes of a workload, as a reference for a broker."""
 
+import multiprocessing
 import os
 import socket
 import tempfile
@@ -43,7 +44,8 @@ def _append_one_connection(directory: Path, seconds: float) -> int:
 
 def receive_and_append(job: Job) -> float:
     """Unlike a broker, it neither checks, acknowledges nor syncs the bytes."""
-    with ProcessPoolExecutor(CONNECTIONS) as processes:
+    # Forked workers begin together. The default method would import modules in each of them first.
+    with ProcessPoolExecutor(CONNECTIONS, multiprocessing.get_context("fork")) as processes:
         sizes = processes.map(
             _append_one_connection, [job.cluster.home] * CONNECTIONS, [job.seconds] * CONNECTIONS
         )

@@ -66,7 +66,7 @@ def known_brokers(port: int) -> int:
             connection.sendall(struct.pack(">i", len(request)) + request)
             # The count follows the length, the correlation id and the throttle time.
             return int(struct.unpack(">12xi", connection.makefile("rb").read(16))[0])
-    except (OSError, struct.error):
+    except OSError, struct.error:
         return 0
 
 

@@ -69,7 +69,7 @@ def _await_uploads(cluster: Cluster, topic: Topic, load: Figures) -> Figures:
         raise BenchError("the load has filled no segment that could be uploaded: raise --seconds")
 
     def has_caught_up() -> bool:
-        return all(map(operator.ge, _uploaded(cluster, topic), closed))
+        return all(map(operator.ge, _uploaded(cluster, topic), closed, strict=True))
 
     wait_until(has_caught_up, "the upload of all closed segments", 0.1)
     waited = time.monotonic() - ended

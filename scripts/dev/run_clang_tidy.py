@@ -129,7 +129,7 @@ def passes(program: str, unit: Unit, files: list[str]) -> bool:
         included, main = unit.files, str(EMPTY_SOURCE)
     reported = [file for file in files if file.endswith(".h")] + included
     command = [program, "--quiet", f"--config-file={CONFIG}"]
-    command += [f"--header-filter=^(.*/)?({'|'.join(reported)})$", main, "--", "-std=c++20"]
+    command += [f"--header-filter=^(.*/)?({'|'.join(reported)})$", main, "--", "-std=c++23"]
     command += shlex.split(os.environ.get("CPPFLAGS", "-I."))
     command += [word for file in included for word in ("-include", file)]
     ran = subprocess.run(command, capture_output=True, text=True, check=False)

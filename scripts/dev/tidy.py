@@ -110,7 +110,7 @@ LIBRARIES = [
 ]
 
 TOP_LEVEL = {
-    ".ci", ".clang-format", ".clang-tidy", ".ruff.toml", ".gitattributes", ".github", ".gitignore", "LICENSE", "Makefile", "README.md", "broker", "config", "coord",
+    ".ci", ".clang-format", ".clang-tidy", ".python-version", ".ruff.toml", ".gitattributes", ".github", ".gitignore", "LICENSE", "Makefile", "README.md", "broker", "config", "coord",
     "docs", "integration-tests", "protocol", "scripts", "tools",
 }
 FORBIDDEN_NAMES = {"manager", "helper", "helpers", "util", "utils", "common", "impl", "data", "info", "process"}
@@ -119,9 +119,7 @@ CODE = (".cc", ".h")
 
 FORBIDDEN_CODE = [
     (re.compile(r"\bstd::(recursive_|shared_|timed_)?mutex\b|\bstd::(lock_guard|scoped_lock|shared_lock)\b"), "use Mutex and MutexLock of protocol/base/mutex.h",
-     re.compile(r"^(protocol/base/mutex\.h|scripts/package/older_libstdcxx\.cc)$")),
-    (re.compile(r"\bco_await [^;]*[{?]|(\?|&&|\|\||\(|,) *\bco_await\b"),
-     "g++ 12 miscompiles this co_await: give its operands and its result names (protocol/base/async.h)", None),
+     re.compile(r"^protocol/base/mutex\.h$")),
     (re.compile(r"\bthread_local\b"), "no thread_local: a loop changes its thread, and simulated brokers share one",
      re.compile(r"^(protocol/base/per_loop\.h|integration-tests/faults/preload/counted_locks\.cc)$")),
     (re.compile(r"\busing namespace\b(?! std::(string_view|chrono)?_?literals)"), "no using namespace", re.compile(r".*/main\.cc$")),
@@ -301,7 +299,8 @@ def check_folder_cycles(tree: Tree) -> None:
             continue
         for number, target in includes:
             ours, theirs = folder_of(file).split("/"), folder_of(target).split("/")
-            depth = len(os.path.commonprefix([ours, theirs])) + 1
+            shared = os.path.commonpath([folder_of(file), folder_of(target)])
+            depth = len(shared.split("/")) + 1 if shared else 1
             if depth <= min(len(ours), len(theirs)):
                 edges.setdefault("/".join(ours[:depth]), {})["/".join(theirs[:depth])] = (file, number)
     try:

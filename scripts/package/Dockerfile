@@ -3,10 +3,18 @@
 # The image for development adds Java and ZooKeeper:
 #   docker build -t quokka-dev --target development --build-arg PGO=0 -f scripts/package/Dockerfile .
 ARG DEBIAN=debian:12
+ARG MICROMAMBA=mambaorg/micromamba:2
+FROM $MICROMAMBA AS micromamba
+
 FROM $DEBIAN AS build
 WORKDIR /source
+# micromamba fetches GCC 16, and verifies the server with Debian's CA certificates.
+RUN apt-get update -q && apt-get install -q -y --no-install-recommends ca-certificates
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
 COPY scripts/packages.sh scripts/
-RUN bash -c '. scripts/packages.sh && provide compiler_needs && provide library_needs run_needs packaging_needs'
+COPY scripts/package/install-gcc.sh scripts/package/
+RUN scripts/package/install-gcc.sh && \
+    bash -c '. scripts/packages.sh && provide compiler_needs && provide library_needs run_needs packaging_needs'
 COPY . .
 # The build context has no .git, so the commit is an argument.
 ARG VERSION

@@ -1,13 +1,23 @@
 #!/usr/bin/env bash
 # usage: arm64-root.sh
 #
-# Prepares `make CROSS=arm64`. It installs the cross compiler and qemu-user, and unpacks Debian's
-# arm64 libraries into build/arm64-root. The machine's dpkg gets no second architecture.
+# Prepares `make CROSS=arm64`. It installs qemu-user and, with micromamba or conda, the cross
+# compiler. It unpacks Debian's arm64 libraries into build/arm64-root. The machine's dpkg gets no
+# second architecture.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . scripts/packages.sh
 provide arm64_needs
-[ ! -d build/arm64-root ] || exit 0
+install_gcc_from_conda_forge arm64-gcc aarch64 15.2.0
+# The programs need the libstdc++ of their compiler when they run under qemu-user.
+replace_libstdcxx() {
+  cp --remove-destination build/arm64-gcc/lib/gcc/*/*/libstdc++.so.6 \
+    build/arm64-root/usr/lib/aarch64-linux-gnu
+}
+if [ -d build/arm64-root ]; then
+  replace_libstdcxx
+  exit 0
+fi
 
 mkdir -p build
 work=$(mktemp -d "$PWD/build/arm64-XXXXXX")
@@ -29,3 +39,4 @@ while read -r link; do
   ln -sfnr "$root$(readlink "$link")" "$link"
 done < <(find "$root" -type l -lname '/*')
 mv "$root" build/arm64-root
+replace_libstdcxx

@@ -7,7 +7,10 @@ ifneq ($(filter deb,$(MAKECMDGOALS)),)
 endif
 export SYSROOT := $(CURDIR)/build/arm64-root
 export BINUTILS_PREFIX := aarch64-linux-gnu-
-ifeq ($(wildcard $(SYSROOT)),)
+# conda-forge's cross compiler is a release behind the native one.
+GXX := $(CURDIR)/build/arm64-gcc/bin/aarch64-conda-linux-gnu-g++
+GXX_VERSION_MIN := 15
+ifneq ($(words $(wildcard $(SYSROOT) $(GXX))),2)
   $(error CROSS=arm64 needs the compiler and libraries that scripts/package/arm64-root.sh installs)
 endif
 
@@ -15,7 +18,10 @@ CROSS_FLAGS := --sysroot=$(SYSROOT)
 ifneq ($(findstring clang,$(CXX)),)
   CROSS_FLAGS += --target=aarch64-linux-gnu
 else
-  CXX := $(BINUTILS_PREFIX)g++
+  CXX := $(GXX)
+  # This g++ does not know Debian's directories for each architecture.
+  CROSS_FLAGS += -idirafter $(SYSROOT)/usr/include/aarch64-linux-gnu -B$(SYSROOT)/usr/lib/aarch64-linux-gnu
+  LINK_FLAGS += -Wl,-rpath-link,$(SYSROOT)/usr/lib/aarch64-linux-gnu:$(SYSROOT)/lib/aarch64-linux-gnu
 endif
 FLAGS += $(CROSS_FLAGS)
 # The command that precedes each program of this build.

@@ -22,6 +22,12 @@ package=$PWD/scripts/package
 "${MAKE:-make}" -s -o all install DESTDIR="$tree" PREFIX=/usr
 "$package/split-symbols.sh" "$symbols/usr/lib/debug" "$tree"/usr/bin/quokka-{broker,tools}
 install -D -m 644 LICENSE "$tree/usr/share/doc/quokka/copyright"
+cat >> "$tree/usr/share/doc/quokka/copyright" << 'END'
+
+/usr/lib/quokka/libstdc++.so.6 is GCC's C++ library, copyright Free Software Foundation, Inc. Its
+licence is /usr/share/common-licenses/GPL-3 with the GCC Runtime Library Exception 3.1, which is in
+/usr/share/doc/libstdc++6/copyright.
+END
 
 mkdir -p "$tree/etc/quokka" "$tree/usr/lib/systemd/system"
 sed 's|^log\.dirs=.*|log.dirs=/var/lib/quokka|' config/server.properties \
@@ -34,13 +40,13 @@ sed -E -e 1d -e 's/^Description=.*/& %i/' -e 's/server\.properties/%i.properties
   "$package/quokka.service" > "$tree/usr/lib/systemd/system/quokka@.service"
 
 # libcurl is loaded at run time, so dpkg-shlibdeps does not find it and Depends names it below.
-# dpkg-shlibdeps wants the control file of a source package.
-mkdir "$work/debian"
+# dpkg-shlibdeps wants the control file of a source package, and finds the package's own libstdc++
+# only in a tree that has DEBIAN/.
+mkdir "$work/debian" "$tree/DEBIAN"
 printf 'Source: quokka\n\nPackage: quokka\nArchitecture: any\n' > "$work/debian/control"
 libraries=$(cd "$work" && dpkg-shlibdeps -O tree/usr/bin/quokka-broker tree/usr/bin/quokka-tools |
   sed 's/^shlibs:Depends=//')
 
-mkdir "$tree/DEBIAN"
 for script in postinst prerm postrm; do
   install -m 755 "$package/$script.sh" "$tree/DEBIAN/$script"
 done

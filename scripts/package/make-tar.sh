@@ -3,7 +3,7 @@
 #
 # Called by `make tar`. Packs the programs, their shared libraries and Apache ZooKeeper into
 # build/quokka-VERSION-linux-ARCHITECTURE.tar.gz. The programs look for the libraries in libs/
-# beside bin/, so the target machine needs only the C and C++ runtime.
+# beside bin/, so the target machine needs only glibc and libgcc_s.
 # Kerberos, S3 and the URLs of an identity provider load libgssapi or libcurl of that machine.
 # The symbols go into build/quokka-VERSION-linux-ARCHITECTURE.symbols.tgz, which unpacks into the
 # same directory. Its name does not match the pattern quokka-*.tar.gz of install scripts.
@@ -19,19 +19,20 @@ trap 'rm -rf "$work"' EXIT
 tree=$work/$name
 # cross.mk sets these two variables.
 root=${SYSROOT:-}
-triplet=$("${BINUTILS_PREFIX:-}g++" -dumpmachine)
+triplet=${BINUTILS_PREFIX:-$(uname -m)-linux-gnu-}
+triplet=${triplet%-}
 
 "${MAKE:-make}" -s -o all install DESTDIR="$work" PREFIX="/$name" PROGRAMS="$*"
 scripts/package/split-symbols.sh "$work/symbols/$name/lib/debug" "$tree"/bin/quokka-{broker,tools}
 ln -s ../share/quokka/scripts/cluster-{start,stop}.sh "$tree/bin"
 cp LICENSE "$tree"
 
-# These libraries are compiled in.
-packages=(libssl-dev libspdlog-dev)
+# OpenSSL is compiled in. libstdc++ is that of the compiler, and has the same licence as Debian's.
+packages=(libssl-dev libstdc++6)
 bundle_libraries_of() {  # ELF files...
   local needed list
   for needed in $(LC_ALL=C readelf --dynamic "$@" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'); do
-    case $needed in ld-linux* | lib[cm].so.* | libstdc++.so.* | libgcc_s.so.*) continue ;; esac
+    case $needed in ld-linux* | lib[cm].so.* | libgcc_s.so.*) continue ;; esac
     [ ! -e "$tree/libs/$needed" ] || continue
     list=$(grep -lxF -e "/lib/$triplet/$needed" -e "/usr/lib/$triplet/$needed" \
       "$root"/var/lib/dpkg/info/*.list) ||
@@ -41,7 +42,9 @@ bundle_libraries_of() {  # ELF files...
     bundle_libraries_of "$tree/libs/$needed"
   done
 }
-mkdir "$tree/libs" "$tree/licenses"
+mv "$tree/lib/quokka" "$tree/libs"
+rmdir "$tree/lib"
+mkdir "$tree/licenses"
 bundle_libraries_of "$@"
 "${BINUTILS_PREFIX:-}strip" --strip-unneeded "$tree"/libs/*
 [ "${PORTABLE:-1}" = 0 ] || scripts/package/check-symbol-versions.sh "$@" "$tree"/libs/* ||
