@@ -34,7 +34,7 @@ void Child::start(const std::vector<std::string>& command, const std::string& lo
   int output = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   ::dup2(output, 1);
   ::dup2(output, 2);
-  ::execv(words[0], words.data());
+  ::execvp(words[0], words.data());
   ::_exit(127);
 }
 

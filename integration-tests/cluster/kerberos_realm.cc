@@ -69,8 +69,7 @@ int KerberosRealm::logins(const std::string& principal) const {
   std::istringstream log(kdc_.output());
   int count = 0;
   for (std::string line; std::getline(log, line);)
-    count += line.find("AS_REQ") != std::string::npos &&
-             line.find(" " + principal + "@QUOKKA.TEST for") != std::string::npos;
+    count += line.contains("AS_REQ") && line.contains(" " + principal + "@QUOKKA.TEST for");
   return count;
 }
 

@@ -309,7 +309,7 @@ std::vector<std::string> LocalCluster::broker_command(int id) const {
   const std::string properties = properties_file(id);
   if (!runs_kafka(id)) return joined(brokers_.at(id).place.enter, {broker_program(), properties});
   return joined(brokers_.at(id).place.enter,
-                {"/usr/bin/java", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + options_.kafka_tree + "/config/log4j.properties",
+                {"java", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + options_.kafka_tree + "/config/log4j.properties",
                  "-cp", options_.kafka_tree + "/libs/*", "kafka.Kafka", properties});
 }
 
@@ -420,7 +420,7 @@ void LocalCluster::start_zookeeper(int number) {
       file << "server." << i + 1 << "=" << zookeepers_[i].place.host << ':' << zookeepers_[i].quorum_port << ':' << zookeepers_[i].election_port << '\n';
     std::ofstream(directory + "/data/myid") << number << '\n';
   }
-  server.child.start(joined(server.place.enter, {"/usr/bin/java", "-Xmx" + std::to_string(options_.zookeeper_heap_mib) + "m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dzookeeper.forceSync=no",
+  server.child.start(joined(server.place.enter, {"java", "-Xmx" + std::to_string(options_.zookeeper_heap_mib) + "m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dzookeeper.forceSync=no",
                       "-Dzookeeper.jmx.log4j.disable=true", "-Dlog4j.configuration=file:config/log4j.properties", "-cp", java_class_path(),
                       "org.apache.zookeeper.server.quorum.QuorumPeerMain", directory + "/zookeeper.properties"}),
                      directory + "/log");

@@ -26,7 +26,7 @@ namespace {
 constexpr const char* kJar = "/usr/share/java/zookeeper.jar";
 // The manifest of zookeeper.jar names the other jars that ZooKeeper needs, except two of Netty, which are needed for TLS.
 constexpr const char* kClassPath = "/usr/share/java/zookeeper.jar:/usr/share/java/netty-codec.jar:/usr/share/java/netty-resolver.jar";
-constexpr const char* kJava = "/usr/bin/java";
+constexpr const char* kJava = "java";
 
 bool accepts_connections(int port) {
   const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
@@ -38,7 +38,7 @@ bool accepts_connections(int port) {
 
 }  // namespace
 
-bool ZookeeperServer::is_installed() { return ::access(kJar, R_OK) == 0 && ::access(kJava, X_OK) == 0; }
+bool ZookeeperServer::is_installed() { return ::access(kJar, R_OK) == 0; }
 
 ZookeeperServer::ZookeeperServer(const Security& security) : java_options_(security.java_options) {
   char name[] = "/tmp/quokka-zookeeper-XXXXXX";
@@ -89,7 +89,7 @@ void ZookeeperServer::start() {
     const int log = ::open((directory_ + "/log").c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
     ::dup2(log, 1);
     ::dup2(log, 2);
-    ::execv(kJava, arguments.data());
+    ::execvp(kJava, arguments.data());
     ::_exit(127);
   }
   for (int attempt = 0; attempt < 600; ++attempt) {

@@ -40,11 +40,10 @@ TEST(KafkasTools, MoveReplicasBetweenLogDirectories) {
     Child tool;
     const std::string output = cluster.directory() + "/reassign" + action;
     std::filesystem::remove(output);
-    tool.start(
-        {"/usr/bin/java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp",
-         std::string(tree) + "/libs/*", "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
-         "--bootstrap-server", cluster.bootstrap(), "--reassignment-json-file", file, action},
-        output);
+    tool.start({"java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", std::string(tree) + "/libs/*",
+                "org.apache.kafka.tools.reassign.ReassignPartitionsCommand", "--bootstrap-server",
+                cluster.bootstrap(), "--reassignment-json-file", file, action},
+               output);
     EXPECT_EQ(tool.wait(2 * client_timeout_ms), 0) << tool.output();
     return tool.output();
   };
@@ -56,7 +55,7 @@ TEST(KafkasTools, MoveReplicasBetweenLogDirectories) {
     std::string verified;
     EXPECT_TRUE(eventually(2 * client_timeout_ms, [&] {
       verified = run("--verify");
-      return verified.find("still in progress") == std::string::npos;
+      return !verified.contains("still in progress");
     })) << verified;
     EXPECT_NE(verified.find("Reassignment of replica " + topic + "-0-1 completed successfully."),
               std::string::npos)

@@ -51,7 +51,7 @@ class MixedFixture : public testing::TestWithParam<std::set<int>> {
   // Kafka's own kafka-replica-verification compares every batch below the high watermark; nobody produces meanwhile.
   void expect_equal_replicas(Scene& scene) {
     Child tool;
-    tool.start({"/usr/bin/java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", options_.cluster.kafka_tree + "/libs/*",
+    tool.start({"java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", options_.cluster.kafka_tree + "/libs/*",
                 "org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list", scene.cluster().bootstrap(), "--topics-include", scene.topic(), "--time",
                 "-2", "--report-interval-ms", "500"},
                scene.cluster().directory() + "/replica-verification");

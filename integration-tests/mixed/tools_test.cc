@@ -94,10 +94,9 @@ class ToolsTest : public testing::Test {
     if (is_ours)
       words.push_back("scripts/" + command.script + ".sh");
     else
-      words.insert(words.end(),
-                   {"/usr/bin/java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-                    "-Dlog4j.configuration=file:" + path("log4j.properties"), "-cp",
-                    tree_ + "/libs/*", command.java_class});
+      words.insert(words.end(), {"java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+                                 "-Dlog4j.configuration=file:" + path("log4j.properties"), "-cp",
+                                 tree_ + "/libs/*", command.java_class});
     std::string arguments = replaced(command.arguments, "@", is_ours ? kOurs : kKafkas);
     arguments = replaced(arguments, "SERVERS", cluster_->bootstrap());
     arguments = replaced(arguments, "DIRECTORY", cluster_->directory());
