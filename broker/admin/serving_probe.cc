@@ -13,7 +13,7 @@ constexpr Duration kControllerPatience = Duration::seconds(15);
 constexpr Duration kMissingBrokerPatience = Duration::seconds(600);
 
 bool must_catch_up(const PartitionView& partition, BrokerId self) {
-  const auto is_in = [self](const auto& ids) { return std::ranges::count(ids, self) > 0; };
+  const auto is_in = [self](const auto& ids) { return std::ranges::contains(ids, self); };
   return is_in(partition.replicas) && !is_in(partition.isr) &&
          (!is_in(partition.offline_replicas) || is_in(partition.distrusted));
 }

@@ -110,10 +110,9 @@ TEST_F(StartCheckTest, TheRecordsPasswordMayComeFromAProvider) {
 
 TEST_F(StartCheckTest, WarnsOfRecordsThatOtherMachinesCanReadWithoutAPassword) {
   const auto warns = [&](const std::string& text) {
-    return std::ranges::any_of(check("quokka.admin.records.enable=true\n" + text).problems(),
-                               [](const ConfigProblem& each) {
-                                 return each.message.find("shows the records") != std::string::npos;
-                               });
+    return std::ranges::any_of(
+        check("quokka.admin.records.enable=true\n" + text).problems(),
+        [](const ConfigProblem& each) { return each.message.contains("shows the records"); });
   };
   EXPECT_FALSE(warns(""));
   EXPECT_TRUE(warns("quokka.admin.host=0.0.0.0\nquokka.admin.records.password=\n"));

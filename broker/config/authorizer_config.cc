@@ -91,7 +91,7 @@ Result<std::set<std::string, std::less<>>> parse_super_users(std::string_view te
     const std::string_view user = trimmed(text.substr(0, end));
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
     if (user.empty()) continue;
-    if (user.find(",User:") != std::string_view::npos)
+    if (user.contains(",User:"))
       return invalid_config("super.users: '" + std::string(user) +
                             "' would be one user. Put semicolons between users, not commas");
     const size_t colon = user.find(':');

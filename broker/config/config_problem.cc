@@ -13,7 +13,7 @@ std::vector<std::string> keys_in(std::string_view message) {
     std::string_view word = message.substr(begin, end - begin);
     while (word.ends_with('.')) word.remove_suffix(1);
     // This is the only key without a dot that messages use as a key rather than as a plain word.
-    if (word == "listeners" || word.find('.') != std::string_view::npos) words.emplace_back(word);
+    if (word == "listeners" || word.contains('.')) words.emplace_back(word);
     begin = message.find_first_of(kLetters, end);
   }
   return words;

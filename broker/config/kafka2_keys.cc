@@ -34,7 +34,7 @@ std::optional<std::string> kafka2_value(const Properties& file, std::string_view
 }
 
 std::string plaintext_listener(const std::string& host, const std::string& port) {
-  const bool needs_brackets = host.find(':') != std::string::npos && !host.starts_with('[');
+  const bool needs_brackets = host.contains(':') && !host.starts_with('[');
   return "PLAINTEXT://" + (needs_brackets ? "[" + host + "]" : host) + ":" + port;
 }
 

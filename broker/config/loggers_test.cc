@@ -21,9 +21,8 @@ TEST(Loggers, EveryComponentThatLogsHasOne) {
         continue;
       std::stringstream text;
       text << std::ifstream(entry.path()).rdbuf();
-      if (text.str().find("log_info(") == std::string::npos &&
-          text.str().find("log_warn") == std::string::npos &&
-          text.str().find(" log_error") == std::string::npos)
+      if (!text.str().contains("log_info(") && !text.str().contains("log_warn") &&
+          !text.str().contains(" log_error"))
         continue;
       EXPECT_TRUE(known.contains(std::string(component_of(entry.path().string()))))
           << entry.path() << " logs: add its folder to broker/config/loggers.cc";

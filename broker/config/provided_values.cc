@@ -96,7 +96,7 @@ bool repeats_declaration(const Properties& file, const std::string& name,
   if (name != "config.providers") return trimmed(declared->second) == trimmed(value);
   const std::vector<std::string_view> known = between_commas(declared->second);
   return std::ranges::all_of(between_commas(value), [&](std::string_view each) {
-    return std::ranges::find(known, each) != known.end();
+    return std::ranges::contains(known, each);
   });
 }
 

@@ -20,7 +20,7 @@ std::string warning_about_name(const std::string& name, const Listeners& listene
   // This client key is missing from the broker's key table, but inter-broker OAUTHBEARER obeys it.
   if (name.ends_with(".sasl.oauthbearer.header.urlencode")) return {};
   if (key == nullptr && lower.starts_with("listener.name.") &&
-      (lower.find(".ssl.") != std::string::npos || lower.find(".sasl.") != std::string::npos))
+      (lower.contains(".ssl.") || lower.contains(".sasl.")))
     return "unknown key " + name + " has no effect";
   if (key == nullptr || !is_security_key(name)) return {};
   const auto listener = std::ranges::find_if(listeners.bound, [&](const ListenerEndpoint& each) {

@@ -18,9 +18,7 @@ bool is_switched_on(const Properties& configs, const char* key) {
   return found != configs.end() && boolean_in(trimmed(found->second)) == true;
 }
 
-bool has_compaction(std::string_view policy) {
-  return policy.find("compact") != std::string_view::npos;
-}
+bool has_compaction(std::string_view policy) { return policy.contains("compact"); }
 
 // `key` is retention.ms or retention.bytes.
 Status check_local_retention(const Properties& settings, const std::string& key) {

@@ -16,9 +16,8 @@ namespace {
 // keys have never had an effect here.
 bool may_control_deletion(const std::string& name) {
   return !name.starts_with("confluent.") &&
-         std::ranges::any_of(
-             std::array{"retention", "cleanup", "compaction", "remote.storage"},
-             [&](const char* part) { return name.find(part) != std::string::npos; });
+         std::ranges::any_of(std::array{"retention", "cleanup", "compaction", "remote.storage"},
+                             [&](const char* part) { return name.contains(part); });
 }
 
 // Returns an empty text if the config can be used.
@@ -26,7 +25,7 @@ std::string_view fault_of_config(bool is_topic, const std::string& name, const s
   const ConfigKey* key = is_topic ? find_topic_key(name) : find_broker_key(name);
   if (key == nullptr) return "is unknown";
   if (!is_topic && is_fixed(*key, name)) return "can only be set in server.properties";
-  const bool has_provider = !is_topic && value.find("${") != std::string::npos;
+  const bool has_provider = !is_topic && value.contains("${");
   return has_provider || check_value(*key, value) ? "" : "has an invalid value";
 }
 

@@ -91,12 +91,12 @@ std::vector<HostedTopic> BrokerPage::hosted_topics() const {
   view_->for_each_topic([&](const TopicView& topic) {
     HostedTopic hosted{topic.name};
     for (const PartitionView& each : topic.partitions) {
-      if (std::ranges::count(each.replicas, id_) == 0) continue;
+      if (!std::ranges::contains(each.replicas, id_)) continue;
       ++hosted.replicas;
       if (is_live && each.leader == id_) ++hosted.leaders;
       // The last member of an ISR stays in it when its broker or its disk fails.
-      if (!is_live || std::ranges::count(each.isr, id_) == 0 ||
-          std::ranges::count(each.offline_replicas, id_) > 0)
+      if (!is_live || !std::ranges::contains(each.isr, id_) ||
+          std::ranges::contains(each.offline_replicas, id_))
         ++hosted.out_of_sync;
     }
     if (const auto size = bytes_by_topic_.find(topic.name); size != bytes_by_topic_.end())

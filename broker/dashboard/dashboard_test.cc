@@ -181,9 +181,8 @@ TEST(DashboardAssets, AreWhatThePageLoads) {
   EXPECT_TRUE(page.starts_with("<!doctype html>") && page.ends_with("</html>\n"));
   for (const Asset& asset : assets.subspan(1)) {
     const std::string name(asset.path.substr(asset.path.rfind('/') + 1));
-    const bool is_loaded = std::ranges::any_of(assets, [&](const Asset& by) {
-      return by.content.find("/" + name) != std::string_view::npos;
-    });
+    const bool is_loaded = std::ranges::any_of(
+        assets, [&](const Asset& by) { return by.content.contains("/" + name); });
     EXPECT_TRUE(is_loaded) << "nothing loads " << name;
     EXPECT_TRUE(asset.content.ends_with('\n')) << name;
   }

@@ -165,7 +165,7 @@ void TopicPage::add_configs(json::object& page) {
     note_gap("The topic's configs could not be read from ZooKeeper.");
     // A broker is only sure to have the configs of the topics that it hosts.
     const bool is_hosted = std::ranges::any_of(topic_.partitions, [&](const PartitionView& each) {
-      return std::ranges::count(each.replicas, broker->config.broker_id) > 0;
+      return std::ranges::contains(each.replicas, broker->config.broker_id);
     });
     if (is_hosted)
       min_insync_replicas_ = ports.topic_configs.settings_of(topic_.name)->min_insync_replicas;
@@ -203,7 +203,7 @@ void TopicPage::add_partitions(json::object& page) {
           assignment->adding.contains(each.index) || assignment->removing.contains(each.index);
     std::vector<BrokerId> offline;
     for (const BrokerId replica : each.replicas)
-      if (!view_->is_live(replica) || std::ranges::count(each.offline_replicas, replica) > 0)
+      if (!view_->is_live(replica) || std::ranges::contains(each.offline_replicas, replica))
         offline.push_back(replica);
     row["offline_replicas"] = broker_id_array(offline);
     rows.push_back(std::move(row));

@@ -52,7 +52,7 @@ Problems explain_cuts(const Cuts& cuts, const ClusterView& view, const Question&
         const TopicPartition name{topic.name, partition.index};
         if (question.topic && !question.includes(name)) continue;
         CutEffects& effects = by_broker[id];
-        const bool is_in_sync = std::ranges::count(partition.isr, id) > 0;
+        const bool is_in_sync = std::ranges::contains(partition.isr, id);
         (is_in_sync ? effects.blocked : effects.under_replicated).push_back(name.str());
       }
     }

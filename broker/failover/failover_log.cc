@@ -52,13 +52,13 @@ FailoverLog::FailoverLog(NodeContext& context) : context_(context) {
 void FailoverLog::on_own_reports(const std::vector<FailureReport>& before,
                                  const std::vector<FailureReport>& now) {
   for (const FailureReport& report : before) {
-    if (std::ranges::count(now, report) > 0) continue;
+    if (std::ranges::contains(now, report)) continue;
     context_.metrics().remove_series(kFailoverFamily, "Reported", report_labels(report));
-    if (std::ranges::count(now, report.subject, &FailureReport::subject) == 0)
+    if (!std::ranges::contains(now, report.subject, &FailureReport::subject))
       log_info("Withdrawing this broker's failure report about broker {}", report.subject.id);
   }
   for (const FailureReport& report : now) {
-    if (std::ranges::count(before, report) > 0) continue;
+    if (std::ranges::contains(before, report)) continue;
     context_.metrics().gauge(kFailoverFamily, "Reported", report_labels(report)).set(1);
     const int64_t age_ms = report.age.to_millis();
     if (report.evidence == Evidence::refused)

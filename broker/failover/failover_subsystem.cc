@@ -163,7 +163,7 @@ void FailoverSubsystem::check_control_plane() {
 
 // All brokers notice a failure, but the reports of the witnesses on the ring usually suffice.
 bool FailoverSubsystem::is_worth_reporting(const FailureReport& report) const {
-  if (report.evidence == Evidence::cut || std::ranges::count(own_reports_, report) > 0) return true;
+  if (report.evidence == Evidence::cut || std::ranges::contains(own_reports_, report)) return true;
   const Accusation* known = find_suspicion(accusations_, report.subject.id);
   if (known == nullptr) return true;
   if (report.evidence == Evidence::absent) return !known->is_conclusive;
@@ -208,7 +208,7 @@ void FailoverSubsystem::apply_reports() {
   Suspicions suspicions{suspects_of(accusations_)};
   if (!reports.empty()) suspicions.cuts = cuts_in(reports, view->brokers(), self());
   // Any change of the cuts, even the end of one, can elect a follower that is cut from this broker.
-  const bool is_behind_cuts = std::ranges::count(suspicions.cuts, context_.self(), &Cut::to) > 0;
+  const bool is_behind_cuts = std::ranges::contains(suspicions.cuts, context_.self(), &Cut::to);
   // The hold must outlast the next tick, however short the silence is.
   if (is_behind_cuts)
     context_.services().get<ReplicaTable>().ack_hold().on_cut(now + Duration::seconds(1));
@@ -248,7 +248,7 @@ void FailoverSubsystem::depose_suspected_controller() {
   for (const FailureReport& each : own_reports_)
     if (each.evidence == Evidence::stranded && each.subject.id == controller)
       suspect = Suspect{each.subject.epoch, "has lost ZooKeeper while a failover is due"};
-  if (accusation != nullptr && std::ranges::count(accusation->witnesses, context_.self()) > 0)
+  if (accusation != nullptr && std::ranges::contains(accusation->witnesses, context_.self()))
     suspect = accusation->suspect;
   if (is_deposing_ || !suspect) return;
   is_deposing_ = true;

@@ -37,7 +37,7 @@ class Heartbeats {
   void update(FailoverTiming timing);
   void set_has_reports(bool has_reports) { has_reports_ = has_reports; }
   bool is_successor(const Incarnation& broker) const {
-    return std::ranges::count(successors_, broker) > 0;
+    return std::ranges::contains(successors_, broker);
   }
   bool responds(BrokerId id) const { return reachability_.responds(id, context_.loop().now()); }
   void on_busy(BrokerId id);

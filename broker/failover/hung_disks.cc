@@ -115,7 +115,7 @@ void HungDiskMonitor::update_report() {
   if (logs) {
     disks.partitions.emplace();
     for (const PartitionLogPtr& log : *logs)
-      if (std::ranges::count(disks.directories, log->health()->path()) > 0)
+      if (std::ranges::contains(disks.directories, log->health()->path()))
         disks.partitions->insert(disks.partitions->end(), log->partition);
   }
   if (report_ && report_->disks == disks) return;

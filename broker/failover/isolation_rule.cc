@@ -13,9 +13,9 @@ bool is_in_minority(BrokerId self, const Reachability::LostPeers& lost,
   if (lost.all.empty()) return false;
   std::set<std::optional<std::string>> racks, reached_racks;
   for (const BrokerView& each : brokers) {
-    const bool is_reached = each.id == self || std::ranges::count(lost.reached, each.id) > 0;
+    const bool is_reached = each.id == self || std::ranges::contains(lost.reached, each.id);
     if (is_reached) reached_racks.insert(each.rack);
-    if (is_reached || std::ranges::count(lost.all, each.id) > 0) racks.insert(each.rack);
+    if (is_reached || std::ranges::contains(lost.all, each.id)) racks.insert(each.rack);
   }
   const size_t reached = lost.reached.size() + 1;
   return lost.all.size() > reached || lost.silent.size() >= reached ||

@@ -18,7 +18,7 @@ std::string isolation(const std::string& racks, const std::vector<int>& lost_ids
   if (!is_refused) lost.silent = lost.all;
   constexpr Duration kTimeout = Duration::seconds(18);
   for (const BrokerView& each : brokers)
-    if (each.id.value > 0 && each.rack != "k" && std::ranges::count(lost.all, each.id) == 0)
+    if (each.id.value > 0 && each.rack != "k" && !std::ranges::contains(lost.all, each.id))
       lost.reached.push_back(each.id);
   IsolationRule rule(BrokerId(0));
   const BrokerIsolation first = rule.update(lost, brokers, kTimeout, MonoTime());

@@ -58,9 +58,9 @@ std::optional<ReplicaTable::RoleChange> follower_role(const Partition& replica,
     return std::nullopt;
   const auto replicas = topic.znode->partitions.find(state.index);
   const bool may_be_removed =
-      topic.znode->removing.contains(state.index) && std::ranges::count(state.isr, self.id) == 0;
+      topic.znode->removing.contains(state.index) && !std::ranges::contains(state.isr, self.id);
   if (replicas == topic.znode->partitions.end() || may_be_removed ||
-      std::ranges::count(replicas->second, self.id) == 0)
+      !std::ranges::contains(replicas->second, self.id))
     return std::nullopt;
   const PartitionRole role{state.controller_epoch, state.leader, state.leader_epoch,
                            state.partition_epoch,  state.isr,    replicas->second};

@@ -42,7 +42,7 @@ void PartitionReader::look_up(const FetchQuery& query, const FetchRequester& req
     // Under a Kafka controller, no broker has heartbeats, and a new ISR can arrive much later.
     const BrokerView* leader = view->broker(state.leader);
     return leader != nullptr && leader->has_heartbeats && state.leader != self_ &&
-           (std::ranges::count(state.isr, self_) == 0 || replicas_.withholds_metadata());
+           (!std::ranges::contains(state.isr, self_) || replicas_.withholds_metadata());
   };
   const auto find = [&](FetchWish& wish, PartitionPtr& replica) {
     if (!wish.topic || query.uses_topic_ids) {

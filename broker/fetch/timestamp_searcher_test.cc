@@ -45,7 +45,7 @@ TEST_F(TimestampSearcherTest, AHungReadEndsItsRequestAndHoldsBackRetries) {
   Finished first, retry, later;
   bool has_hung = false;
   on_.disk.set_fault([&](const MemoryDisk::Operation& operation) {
-    if (operation.path.find(kPartition.topic + "-1/") == std::string::npos) return false;
+    if (!operation.path.contains(kPartition.topic + "-1/")) return false;
     if (std::exchange(has_hung, true)) return false;
     loop_.advance(TimestampSearcher::kTimeout);
     EXPECT_EQ(first, (Finished{true, false}));

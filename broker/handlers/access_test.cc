@@ -335,7 +335,7 @@ class AclLadder {
   std::vector<AuditedCheck> audited_checks() {
     std::vector<AuditedCheck> checks;
     for (const std::string& line : log_.drain()) {
-      if (line.find("Principal = User:nobody is ") == std::string::npos) continue;
+      if (!line.contains("Principal = User:nobody is ")) continue;
       const auto between = [&](std::string_view before, std::string_view after) {
         const size_t begin = line.find(before) + before.size();
         return line.substr(begin, line.find(after, begin) - begin);

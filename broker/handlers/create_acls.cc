@@ -59,7 +59,7 @@ Status check(const Creation& wanted) {
     return invalid_request("The only valid name for the CLUSTER resource is " +
                            std::string(kClusterResource));
   if (wanted.resource_name.empty()) return invalid_request("Invalid empty resource name");
-  if (wanted.principal.find(':') == std::string_view::npos || wanted.host.empty())
+  if (!wanted.principal.contains(':') || wanted.host.empty())
     return invalid_request("An ACL needs a principal of the form User:name and a host");
   return {};
 }

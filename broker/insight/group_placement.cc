@@ -18,7 +18,7 @@ std::vector<BrokerId> lag_reporters(const ClusterView& view, const PartitionView
   constexpr size_t kReplicasEnough = 3;
   std::vector<BrokerId> reporters;
   const auto add = [&](BrokerId id) {
-    const bool is_new = view.is_live(id) && std::ranges::count(reporters, id) == 0;
+    const bool is_new = view.is_live(id) && !std::ranges::contains(reporters, id);
     if (is_new) reporters.push_back(id);
     return is_new;
   };

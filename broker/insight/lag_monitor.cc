@@ -145,7 +145,7 @@ void LagMonitor::refresh_metrics() {
     return;
   GroupSurvey::Selection selection =
       offsets_partitions_where(*view, [&](const PartitionView& partition) {
-        return std::ranges::count(lag_reporters(*view, partition), self_) > 0;
+        return std::ranges::contains(lag_reporters(*view, partition), self_);
       });
   if (last_refresh_ && now - last_refresh_->began < kLagRefresh &&
       !is_refresh_urgent(*view, selection))

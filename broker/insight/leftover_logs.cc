@@ -87,7 +87,7 @@ Problems explain_strays(BrokerId self, std::vector<const StrayFacts*> strays) {
 
 bool is_log_unassigned(const ClusterView& view, BrokerId self, const TopicPartition& partition) {
   const PartitionView* assigned = view.partition(partition);
-  return (assigned == nullptr || std::ranges::count(assigned->replicas, self) == 0) &&
+  return (assigned == nullptr || !std::ranges::contains(assigned->replicas, self)) &&
          view.is_live(self);
 }
 

@@ -18,7 +18,7 @@ bool is_under_replicated_elsewhere(const TopicView& topic, BrokerId self) {
     return each.isr.size() < each.replicas.size();
   };
   const auto is_hosted = [self](const PartitionView& each) {
-    return std::ranges::count(each.replicas, self) > 0;
+    return std::ranges::contains(each.replicas, self);
   };
   return std::ranges::any_of(topic.partitions, lacks_replica) &&
          std::ranges::none_of(topic.partitions, is_hosted);

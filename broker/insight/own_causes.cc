@@ -154,15 +154,14 @@ std::optional<Problem> OwnCauses::missing_replicas_of(const Partition& partition
   for (const OutOfSyncFollower& each : state.absent) {
     const bool is_registered = view->is_live(each.id);
     const bool has_failed_disk =
-        seen != nullptr &&
-        std::ranges::find(seen->offline_replicas, each.id) != seen->offline_replicas.end();
+        seen != nullptr && std::ranges::contains(seen->offline_replicas, each.id);
     MissingReplica missing{each.id, is_registered, is_registered && has_failed_disk,
                            now - each.last_fetch.value_or(each.since), std::nullopt};
     if (each.log_end.value >= 0)
       missing.records_behind = std::max<int64_t>(state.log_end - each.log_end, 0);
     missing.has_full_disk =
         seen != nullptr && level_of(seen->full_replicas, each.id) != SpaceLevel::ample;
-    missing.is_distrusted = seen != nullptr && std::ranges::count(seen->distrusted, each.id) > 0;
+    missing.is_distrusted = seen != nullptr && std::ranges::contains(seen->distrusted, each.id);
     missing.suspect = accused.suspect_of(each.id, partition.name());
     missing.is_cut = accused.cuts.contains({each.id, self_});
     facts.missing.push_back(missing);

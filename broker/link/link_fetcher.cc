@@ -110,7 +110,7 @@ void LinkFetcher::tick() {
     if (partition->skipped_to.value >= 0 && partition->followed_start >= partition->skipped_to) {
       partition->skipped_to = Offset();
       const DirectoryHealthPtr directory = partition->log.replica()->log()->health();
-      if (std::ranges::count(skipping, directory) == 0) skipping.push_back(directory);
+      if (!std::ranges::contains(skipping, directory)) skipping.push_back(directory);
     }
     is_any_wanted = is_any_wanted || partition->is_wanted;
     is_any_busy = is_any_busy || (partition->is_busy && partition->lane == nullptr);

@@ -21,7 +21,7 @@ ConfigsByName configs_in(const Result<Answer<DescribeConfigsResponse>>& response
       SourceConfigs configs;
       for (const auto& each : result.configs)
         if (each.value && (is_group ? each.config_source == kGroupConfigSource
-                                    : std::ranges::count(copied_config_keys(), each.name) > 0))
+                                    : std::ranges::contains(copied_config_keys(), each.name)))
           configs[std::string(each.name)] = {std::string(*each.value),
                                              each.config_source == kDefaultConfigSource};
       if (result.error_code != ErrorCode::NONE)

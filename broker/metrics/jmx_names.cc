@@ -111,7 +111,7 @@ class Renamer {
       help_ = line.substr(line.find(' ', kHelpLine.size()) + 1);
     } else if (line.starts_with(kTypeLine)) {
       // The TYPE line follows the HELP line, if the family has one.
-      if (!heading_.starts_with(kHelpLine) || heading_.find(kTypeLine) != std::string::npos) {
+      if (!heading_.starts_with(kHelpLine) || heading_.contains(kTypeLine)) {
         heading_.clear();
         help_ = {};
       }

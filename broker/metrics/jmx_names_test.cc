@@ -12,7 +12,7 @@ namespace quokka {
 namespace {
 
 bool shows(const std::string& text, const std::string& line) {
-  return ("\n" + text).find("\n" + line + "\n") != std::string::npos;
+  return ("\n" + text).contains("\n" + line + "\n");
 }
 
 TEST(JmxNames, AreThoseOfThePublishedRules) {

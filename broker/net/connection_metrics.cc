@@ -58,7 +58,7 @@ void ConnectionMetrics::collect(MetricSink& sink, const std::vector<std::string>
   constexpr std::string_view kFamily = "kafka_server_socket_server_metrics";
   MutexLock lock(mutex_);
   std::erase_if(listeners_, [&](const auto& each) {
-    return each.second.by_software.empty() && std::ranges::count(listeners, each.first) == 0;
+    return each.second.by_software.empty() && !std::ranges::contains(listeners, each.first);
   });
   for (const std::string& listener : listeners) {
     OfListener& of = listeners_[listener];

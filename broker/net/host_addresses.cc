@@ -12,8 +12,8 @@ Result<std::string> address_of_host(const std::string& host) {
   if (std::optional<std::string> numeric = canonical_ip_address(host)) return *std::move(numeric);
   const Result<Addresses> found = look_up_host(host);
   if (!found) return found.error();
-  const auto v4 = std::ranges::find_if(
-      *found, [](const std::string& each) { return each.find(':') == std::string::npos; });
+  const auto v4 =
+      std::ranges::find_if(*found, [](const std::string& each) { return !each.contains(':'); });
   const std::string& chosen = v4 == found->end() ? found->front() : *v4;
   return canonical_ip_address(chosen).value_or(chosen);
 }

@@ -278,7 +278,7 @@ void ConfigSubsystem::apply_while_running(const ConfigSources& known) {
 // Every change validates all dynamic configs again, and would otherwise repeat the same warnings.
 void ConfigSubsystem::log_new_remarks(std::vector<std::string> remarks) {
   for (const std::string& remark : remarks)
-    if (std::ranges::find(logged_remarks_, remark) == logged_remarks_.end()) log_warn("{}", remark);
+    if (!std::ranges::contains(logged_remarks_, remark)) log_warn("{}", remark);
   logged_remarks_ = std::move(remarks);
 }
 

@@ -15,8 +15,7 @@ bool needs_recognition(const Call& call) {
     case ApiKey::OFFSET_FOR_LEADER_EPOCH:
       // Consumers use these APIs too, and must not pay for decoding each request twice. The client
       // id of Kafka's and Quokka's replica fetchers only starts the check, and proves nothing.
-      return call.client_id().starts_with("broker-") &&
-             call.client_id().find("-fetcher") != std::string_view::npos;
+      return call.client_id().starts_with("broker-") && call.client_id().contains("-fetcher");
     case ApiKey::ADD_PARTITIONS_TO_TXN:
       return call.version() >= 4;  // KIP-890
     default:

@@ -22,7 +22,7 @@ inline PartitionLeaders leaders_for(const ClusterView& view, BrokerId replica) {
   view.for_each_topic([&](const TopicView& topic) {
     for (const PartitionView& each : topic.partitions)
       if (each.leader.value >= 0 && each.leader != replica &&
-          std::ranges::count(each.replicas, replica) > 0)
+          std::ranges::contains(each.replicas, replica))
         leaders.push_back(
             {topic.id, each.index, each.leader, each.leader_epoch, view.controller_epoch()});
   });

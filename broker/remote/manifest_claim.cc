@@ -31,7 +31,7 @@ bool has_complete_upload(const StoredUploads& uploads, Predicate matches) {
 bool is_accounted_for(const Manifest& manifest, const RemoteName& name) {
   const auto has_it = [&](const SupersededManifest& old) { return may_list(old, name); };
   return std::ranges::any_of(manifest.superseded, has_it) ||
-         std::ranges::count(manifest.unlisted, name, &UnlistedUpload::name) > 0;
+         std::ranges::contains(manifest.unlisted, name, &UnlistedUpload::name);
 }
 
 // An old manifest may list objects that were deleted and then uploaded again under other names.

@@ -275,7 +275,7 @@ TEST_F(OldMetadataTest, TheLeaderTakesAnAcceptedGapThatHidesALeaderChange) {
   a.produce(12);
   a.settle();
   for (const std::string& key : keys(""))
-    if (std::ranges::count(kept, key) == 0) remove(key);
+    if (!std::ranges::contains(kept, key)) remove(key);
   put(manifest_key, old);
   a.lead(2);
   EXPECT_EQ(a.work().code(), kTieringConflict);

@@ -67,7 +67,7 @@ bool keep_unrecalled(Manifest& next, const StoredUploads& uploads, const TierFac
     };
     if (upload.log_bytes <= 0 || name.end <= facts.log_start ||
         !lacks_records_of(facts, next, name) || std::ranges::any_of(next.superseded, keeps_it) ||
-        std::ranges::count(next.unlisted, name, &UnlistedUpload::name) > 0)
+        std::ranges::contains(next.unlisted, name, &UnlistedUpload::name))
       continue;
     if (next.unlisted.size() >= kUnlistedMax) return false;
     next.unlisted.push_back({name, now.ms});
@@ -305,7 +305,7 @@ Result<bool> RemoteRetention::is_dispensable(const RemoteName& name, const TierF
         return false;
       });
   if (!visited) return visited.error();
-  if (is_listed || std::ranges::count(manifest.pages, name, &RemotePage::name) > 0) return false;
+  if (is_listed || std::ranges::contains(manifest.pages, name, &RemotePage::name)) return false;
   const Result<Offset> end =
       stored_end(file_.context().store, file_.folder(), manifest,
                  std::max(name.base, manifest.start), name.end, file_.pages());

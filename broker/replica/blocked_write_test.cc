@@ -255,7 +255,7 @@ TEST_F(BlockedWriteTest, OnlyUnwrittenBatchesOfPartitionsThatHaveMovedAreAbandon
   }
   broker_.run();
   broker_.disk.set_fault([&](const MemoryDisk::Operation& each) {
-    const bool is_second = each.path.find(kPartition.topic + "-1/") != std::string::npos;
+    const bool is_second = each.path.contains(kPartition.topic + "-1/");
     if (each.name != "write" || !is_second || std::exchange(has_run_, true)) return false;
     for (const int32_t index : {0, 3})
       broker_.partition(index)->control().step_down(kTwo, LeaderEpoch(1));

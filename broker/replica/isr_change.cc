@@ -32,7 +32,7 @@ StateChange describe_isr_change(const TopicPartition& partition, BrokerId self,
   const std::vector<BrokerId> removed = demoted_brokers(change);
   if (removed.empty()) {
     std::vector<BrokerId> added = now.isr;
-    std::erase_if(added, [&](BrokerId id) { return std::ranges::count(before.isr, id) > 0; });
+    std::erase_if(added, [&](BrokerId id) { return std::ranges::contains(before.isr, id); });
     change.cause = "broker " + broker_list(added) + " caught up with the leader";
   } else if (std::ranges::all_of(removed, [&](BrokerId id) { return leader.is_fuller(id); })) {
     change.cause = "the log directory of broker " + broker_list(removed) + " is full";
@@ -44,7 +44,7 @@ StateChange describe_isr_change(const TopicPartition& partition, BrokerId self,
                                replica_lag_max.us / 1000);
     change.details += "Out of sync replicas:";
     for (const OutOfSyncFollower& replica : leader.absent())
-      if (std::ranges::count(removed, replica.id) > 0)
+      if (std::ranges::contains(removed, replica.id))
         change.details += out_of_sync_figures(replica, before);
     change.details += ". ";
   }

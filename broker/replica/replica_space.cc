@@ -16,7 +16,7 @@ bool may_replicate(BrokerId self, SpaceLevel level, const PartitionView* partiti
                    int32_t min_insync_replicas) {
   if (level == SpaceLevel::ample) return true;
   if (partition == nullptr) return false;
-  const bool is_in_sync = std::ranges::count(partition->isr, self) > 0;
+  const bool is_in_sync = std::ranges::contains(partition->isr, self);
   if (level == SpaceLevel::critical)
     return is_in_sync && level_of(partition->full_replicas, self) != SpaceLevel::ample;
   return is_in_sync || std::ssize(partition->isr) < min_insync_replicas ||

@@ -15,8 +15,7 @@ inline ClientLibrary library_of(const Peer& peer) {
   const std::string_view name = peer.software_name;
   if (name == "apache-kafka-java") return ClientLibrary::java;
   if (name == "kgo") return ClientLibrary::franz_go;
-  const bool is_binding =
-      name.starts_with("confluent-kafka") || name.find("rdkafka") != std::string_view::npos;
+  const bool is_binding = name.starts_with("confluent-kafka") || name.contains("rdkafka");
   return is_binding ? ClientLibrary::librdkafka : ClientLibrary::other;
 }
 

@@ -69,7 +69,7 @@ Key key_of_broker(Call& call) {
       // Each fetcher has its own client id, such as "broker-2-fetcher-0", and one connection.
       // Incremental fetches of version 15 and later are exempt, which keeps the lock off their
       // path: a late one fails for its closed session or its old broker epoch.
-      if (!client.starts_with("broker-") || client.find("-fetcher-") == std::string_view::npos ||
+      if (!client.starts_with("broker-") || !client.contains("-fetcher-") ||
           (call.version() >= 15 && is_incremental(call)))
         return {};
       return hash_of({"fetch", client});

@@ -31,9 +31,9 @@ KeySecrecy secrecy_of(znodes::ConfigType type, const std::string& name) {
     if (key == nullptr) return KeySecrecy::unknown;
     return key->sensitive() ? KeySecrecy::secret : KeySecrecy::shown;
   }
-  if (std::ranges::count(kAuditedQuotaKeys, name) > 0) return KeySecrecy::shown;
-  return std::ranges::count(kAuditedCredentialKeys, name) > 0 ? KeySecrecy::secret
-                                                              : KeySecrecy::unknown;
+  if (std::ranges::contains(kAuditedQuotaKeys, name)) return KeySecrecy::shown;
+  return std::ranges::contains(kAuditedCredentialKeys, name) ? KeySecrecy::secret
+                                                             : KeySecrecy::unknown;
 }
 
 std::string audited_value(const znodes::ConfigMap& config, const std::string& key,

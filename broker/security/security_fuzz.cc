@@ -101,7 +101,7 @@ void read_scram(const std::string& text) {
 void read_bearer(const std::string& text) {
   const std::string& token = logins().token;
   if (logins().log_in(kOauthBearer, text, "\x01"))
-    QUOKKA_CHECK(text.find(token.substr(0, token.rfind('.'))) != std::string::npos,
+    QUOKKA_CHECK(text.contains(token.substr(0, token.rfind('.'))),
                  "a token that is not signed logs in");
 }
 void read_claims(const std::string& text) {
@@ -135,7 +135,7 @@ void read_jaas(const std::string& text) { (void)parse_jaas(text); }
 // PKCS12 is skipped: OpenSSL alone parses it, and an iteration count in the input decides how long
 // hashing the password takes.
 void read_keys(const std::string& text) {
-  if (text.find("-----BEGIN ") == std::string::npos && !is_java_key_store(text)) return;
+  if (!text.contains("-----BEGIN ") && !is_java_key_store(text)) return;
   (void)read_key_store(text, "", "secret1");
   (void)read_trust_store(text, "");
 }

@@ -12,8 +12,7 @@ bool is_taken_literally(std::string_view word) {
   // Apache Kafka's tool trims all bytes up to and including the space, like Java's String.trim().
   const auto is_trimmed = [](char each) { return static_cast<unsigned char>(each) <= ' '; };
   return !word.empty() && word.size() <= kQuotedNameBytesMax && word != "*" &&
-         !is_trimmed(word.front()) && !is_trimmed(word.back()) &&
-         word.find('\0') == std::string_view::npos;
+         !is_trimmed(word.front()) && !is_trimmed(word.back()) && !word.contains('\0');
 }
 
 }  // namespace

@@ -12,9 +12,7 @@ namespace {
 constexpr BrokerId kOne{1}, kTwo{2}, kThree{3};
 const TopicPartition kOrders{"orders", PartitionIndex(3)};
 
-bool tells(const std::string& text, const std::string& words) {
-  return text.find(words) != std::string::npos;
-}
+bool tells(const std::string& text, const std::string& words) { return text.contains(words); }
 
 UnderReplicated facts_of(const MissingReplica& replica) {
   return {kOrders, kOne, 2, 1, false, WallTime{7}, {replica}};

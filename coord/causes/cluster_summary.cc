@@ -31,8 +31,8 @@ ClusterSummary::ClusterSummary(ClusterViewPtr of, const MinInsyncReplicasOf& min
       for (const BrokerId replica : partition.replicas) {
         BrokerSummary& broker = brokers[replica];
         ++broker.replicas;
-        if (std::ranges::find(partition.isr, replica) == partition.isr.end() ||
-            std::ranges::count(partition.offline_replicas, replica) > 0 || broker.live == nullptr)
+        if (!std::ranges::contains(partition.isr, replica) ||
+            std::ranges::contains(partition.offline_replicas, replica) || broker.live == nullptr)
           ++broker.out_of_sync;
       }
       const PartitionState state = state_of(*view, partition, required);

@@ -8,9 +8,7 @@ namespace {
 
 // Translates the rebalance reason that the coordinator recorded into advice for the operator.
 std::string advice_for(const std::string& reason) {
-  const auto tells = [&reason](std::string_view words) {
-    return reason.find(words) != std::string::npos;
-  };
+  const auto tells = [&reason](std::string_view words) { return reason.contains(words); };
   if (tells("poll timeout"))
     return "The application took longer than max.poll.interval.ms to process what it had polled: "
            "raise that, or lower max.poll.records.";

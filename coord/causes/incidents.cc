@@ -374,7 +374,7 @@ bool is_part_of_incident(const Problem& problem) {
       "reassigning",   "offline",          "under-min-isr",         "under-replicated",
       "broker-silent", "disk-failed",      "zookeeper-unreachable", "broker-suspected",
       "disk-hangs",    "leader-suspected", "follower-suspected"};
-  return std::ranges::find(kKinds, problem.kind) != kKinds.end();
+  return std::ranges::contains(kKinds, problem.kind);
 }
 
 }  // namespace quokka

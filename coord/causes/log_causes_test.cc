@@ -11,9 +11,7 @@ constexpr WallTime kNow{1'700'000'000'000};
 constexpr int64_t kHour = 3'600'000;
 const TopicPartition kLogged{"orders", PartitionIndex(3)};
 
-bool says(const std::string& text, const std::string& words) {
-  return text.find(words) != std::string::npos;
-}
+bool says(const std::string& text, const std::string& words) { return text.contains(words); }
 
 RetentionFacts retention() {
   RetentionFacts facts;

@@ -7,9 +7,7 @@
 namespace quokka {
 namespace {
 
-bool contains(const std::vector<BrokerId>& ids, BrokerId id) {
-  return std::ranges::find(ids, id) != ids.end();
-}
+using std::ranges::contains;
 
 std::string capitalized(std::string text) {
   if (!text.empty() && text.front() >= 'a' && text.front() <= 'z')
@@ -93,7 +91,7 @@ void explain_election_cost(const TopicPartition& name, const PartitionView& part
                           contains(partition.isr, winner.broker);
   std::vector<BrokerId> absent, holders;
   for (const BrokerId id : partition.replicas) {
-    if (std::ranges::count(partition.logs, id, &ReportedLog::broker) > 0) continue;
+    if (contains(partition.logs, id, &ReportedLog::broker)) continue;
     if (contains(partition.distrusted, id)) continue;
     absent.push_back(id);
     if (contains(partition.isr, id) || contains(facts.eligible, id) ||
@@ -213,7 +211,7 @@ void explain_restored(const TopicPartition& name, const PartitionView& partition
           " A shorter log can end in records that the others lack. Retention and compaction can "
           "also "
           "remove the records that would show it.";
-    if (std::ranges::count(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity) > 0)
+    if (contains(partition.logs, LogIntegrity::unknown, &ReportedLog::integrity))
       problem.advice.insert(0,
                             "If a Kafka broker has led or followed since the restore, restart it, "
                             "which may end the wait. ");

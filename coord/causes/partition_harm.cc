@@ -12,8 +12,8 @@ std::optional<PartitionHarm> harm_of(const ClusterView& view, const PartitionVie
   const auto fault_of = [&](BrokerId id) {
     if (!view.is_live(id)) return RootCause::broker_down;
     if (silent.contains(id)) return silent.at(id);
-    return std::ranges::count(partition.offline_replicas, id) > 0 ? RootCause::disk_failed
-                                                                  : RootCause::replica_behind;
+    return std::ranges::contains(partition.offline_replicas, id) ? RootCause::disk_failed
+                                                                 : RootCause::replica_behind;
   };
   const auto blame = [&](Harm harm, const std::vector<BrokerId>& suspects) {
     PartitionHarm found{harm, RootCause::replica_behind, {}};
@@ -35,7 +35,7 @@ std::optional<PartitionHarm> harm_of(const ClusterView& view, const PartitionVie
 
   std::vector<BrokerId> missing, silent_followers;
   for (const BrokerId id : partition.replicas) {
-    if (std::ranges::count(partition.isr, id) == 0) {
+    if (!std::ranges::contains(partition.isr, id)) {
       missing.push_back(id);
     } else if (silent.contains(id)) {
       silent_followers.push_back(id);

@@ -212,7 +212,7 @@ bool has_exposed_records(const std::map<std::string, std::string>& settings) {
   const std::string address = canonical_ip_address(host).value_or("");
   const bool is_loopback = host == "localhost" || address == "::1" || address.starts_with("127.");
   return !is_loopback ||
-         std::ranges::count(between_commas(value("quokka.admin.allowed.hosts", "")), "*") > 0;
+         std::ranges::contains(between_commas(value("quokka.admin.allowed.hosts", "")), "*");
 }
 
 Problem risk_of_exposed_records(const std::vector<BrokerId>& brokers) {

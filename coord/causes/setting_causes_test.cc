@@ -9,7 +9,7 @@ namespace {
 
 bool has(const Problems& problems, const std::string& kind, const std::string& name) {
   return std::ranges::any_of(problems, [&](const Problem& each) {
-    return each.kind == kind && each.cause.find(name) != std::string::npos;
+    return each.kind == kind && each.cause.contains(name);
   });
 }
 

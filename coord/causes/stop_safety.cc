@@ -11,7 +11,7 @@ std::vector<EndangeredPartition> endangered_by_stop(const ClusterView& view, Bro
   view.for_each_topic([&](const TopicView& topic) {
     std::optional<int32_t> wanted;  // looked up once, and only if the broker is in an ISR
     for (const PartitionView& partition : topic.partitions) {
-      if (std::ranges::find(partition.isr, broker) == partition.isr.end()) continue;
+      if (!std::ranges::contains(partition.isr, broker)) continue;
       const TopicPartition name{topic.name, partition.index};
       const auto stays = [&](BrokerId id) {
         return id != broker && is_worth_asking(view, id) && !accused.unconfirmed.contains(id) &&

@@ -62,7 +62,7 @@ void check_room_for_group(ZookeeperSession& session, const znodes::ConfigEntity&
   auto check = [wanted = entity.entity,
                 done = std::move(done)](const Result<std::vector<std::string>>& names) mutable {
     if (!names) return done(names.error());
-    if (std::ranges::count(*names, wanted) > 0) return done({});
+    if (std::ranges::contains(*names, wanted)) return done({});
     size_t bytes = wanted.size();
     for (const std::string& name : *names) bytes += name.size();
     if (names->size() < kConfiguredGroupsMax && bytes <= kConfiguredGroupNamesBytesMax)

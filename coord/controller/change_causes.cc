@@ -38,7 +38,7 @@ std::string availability_cause(const StateChange& change, const Picture& picture
     else if (is_cut(picture, id, change.leader))
       causes.push_back(broker + " cannot reach broker " + std::to_string(change.leader.value));
     else if (id == change.leader_before &&
-             std::ranges::count(picture.suspicions.cuts, id, &Cut::to) > 0)
+             std::ranges::contains(picture.suspicions.cuts, id, &Cut::to))
       causes.push_back(broker + " cannot be reached by enough of its followers");
     else
       causes.push_back(broker + " failed earlier and may have lost records");

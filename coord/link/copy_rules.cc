@@ -37,7 +37,7 @@ bool covers(const ResourcePattern& resource, const std::string& topic) {
 }
 
 bool mirrors_everything(const LinkOptions& options) {
-  return std::ranges::count(options.topics, ".*") > 0 && options.excluded_topics.empty() &&
+  return std::ranges::contains(options.topics, ".*") && options.excluded_topics.empty() &&
          options.source_prefix.empty();
 }
 

@@ -217,7 +217,7 @@ Result<std::vector<std::string>> reverse_mirrors(Link& link, const LinkReport& f
     candidates.mirrors[mirror.source_topic];
     promoted[mirror.source_topic] = &mirror;
   }
-  if (std::ranges::count(forward.mirrors, "promoted", &MirrorReport::state) == 0)
+  if (!std::ranges::contains(forward.mirrors, "promoted", &MirrorReport::state))
     return invalid_request(fmt::format(
         "Link {} of the other cluster has promoted none of this cluster's topics. Run `quokka link "
         "promote` there first.",

@@ -27,7 +27,7 @@ constexpr std::string_view kSecurityKeys[] = {"sasl.jaas.config",
 
 Status check_listed(std::string_view key, std::string_view place,
                     const std::vector<std::string>& allowed) {
-  if (std::ranges::count(allowed, place) > 0) return {};
+  if (std::ranges::contains(allowed, place)) return {};
   return invalid_config("The source config names " + std::string(place) + " in " +
                         std::string(key) +
                         ". A link may use a file or URL only if quokka.link.allowed.credentials "
@@ -54,7 +54,7 @@ Status check_jaas(const std::string& text, const std::vector<std::string>& allow
 }  // namespace
 
 bool is_source_security_key(std::string_view key) {
-  return std::ranges::count(kSecurityKeys, key) > 0;
+  return std::ranges::contains(kSecurityKeys, key);
 }
 
 Status check_source_security(const Properties& security, const std::vector<std::string>& allowed) {

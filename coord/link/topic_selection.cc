@@ -104,7 +104,7 @@ Result<NewMirrors> find_new_mirrors(const Link& link, const SourceCluster& sourc
     const bool is_known = link.mirrors.contains(local);
     const std::string abandoned = is_known ? why_abandoned(link, local, source, view) : "";
     if ((is_known && abandoned.empty()) || is_internal_topic(bare) ||
-        (is_cluster_topic(bare) && std::ranges::count(options.topics, bare) == 0) ||
+        (is_cluster_topic(bare) && !std::ranges::contains(options.topics, bare)) ||
         !included->matches(bare) || excluded->matches(bare))
       continue;
     const Mirror mirror{.source_topic = source_name,

@@ -74,7 +74,7 @@ bool has_removed_replicas(const StoredZnode& znode, const znodes::Topic& topic, 
     if (!id.is_zero() && !replica.topic_id.is_zero() && replica.topic_id != id) return false;
     if (replica.distrust == znodes::Distrust::none) return true;
     const auto replicas = topic.partitions.find(each.first);
-    return replicas == topic.partitions.end() || std::ranges::count(replicas->second, broker) == 0;
+    return replicas == topic.partitions.end() || !std::ranges::contains(replicas->second, broker);
   });
 }
 
@@ -336,7 +336,7 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
     if (marks && !replicas.empty() &&
         add_restore_mark({topic.name, index}, *stored, parent, state, settings_.random, states))
       marked.push_back(std::to_string(index.value));
-    if (std::ranges::count(replicas, logs_.broker) > 0) continue;
+    if (std::ranges::contains(replicas, logs_.broker)) continue;
     if (replicas.empty()) add_restored_state(parent, state, logs_.broker, settings_.random, states);
     if (!replicas.empty() && generation_.is_applied) {
       distrust_if_late({topic.name, index}, stored->id, state, distrusted);

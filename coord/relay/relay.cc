@@ -37,7 +37,7 @@ std::optional<size_t> size_of_whole_requests(std::string_view bytes) {
     const Bytes request = bytes_of(bytes.substr(whole));
     const size_t size = sizeof(int32_t) + load_be<uint32_t>(request.data());
     const auto api = static_cast<ApiKey>(load_be<int16_t>(&request[sizeof(int32_t)]));
-    if (std::ranges::count(kRelayedApis, api) == 0) return std::nullopt;
+    if (!std::ranges::contains(kRelayedApis, api)) return std::nullopt;
     if (size > request.size()) break;
     whole += size;
   }

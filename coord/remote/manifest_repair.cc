@@ -87,7 +87,7 @@ class RepairPlanner {
     if (!options_.history) return {};
     const RemoteName& name = *options_.history;
     plan_.has_history = inventory_.find(name).log_bytes > 0;
-    if (std::ranges::count(inventory_.superseded_manifests(), name) == 0) return {};
+    if (!std::ranges::contains(inventory_.superseded_manifests(), name)) return {};
     Result<Manifest> old = read_superseded_manifest(store_, folder_, name);
     if (!old) return old.error();
     for (const SupersededManifest& entry : base_.superseded)

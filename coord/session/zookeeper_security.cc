@@ -148,7 +148,7 @@ Result<ZookeeperSecurity::Login> kerberos_login(const ZookeeperKeys& keys, const
   std::string service = keys.java_value(kServerPrincipal, "");
   if (service.empty())
     service = keys.java_value("zookeeper.sasl.client.username", "zookeeper");
-  else if (service.find('/') == std::string::npos)
+  else if (!service.contains('/'))
     return invalid_config(std::string("KAFKA_OPTS: -D") + kServerPrincipal + "=" + service +
                           " must have the form <service>/<host> or <service>/<host>@<REALM>");
   ZookeeperSecurity::Login login;
@@ -176,8 +176,8 @@ const JaasEntry& entry_for_zookeeper(const std::vector<JaasEntry>& entries) {
 Result<std::unique_ptr<SaslClient>> begin_kerberos(const ZookeeperSecurity::Login& login,
                                                    const std::string& host) {
   KerberosLogin kerberos = *login.kerberos;
-  if (!login.server_realm.empty() && kerberos.service.find('@') == std::string::npos) {
-    if (kerberos.service.find('/') == std::string::npos) kerberos.service += "/" + host;
+  if (!login.server_realm.empty() && !kerberos.service.contains('@')) {
+    if (!kerberos.service.contains('/')) kerberos.service += "/" + host;
     kerberos.service += "@" + login.server_realm;
   }
   return KerberosClient::begin(kerberos, host);

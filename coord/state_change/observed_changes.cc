@@ -10,7 +10,7 @@ namespace quokka {
 namespace {
 
 bool is_among(const std::vector<BrokerId>& brokers, BrokerId id) {
-  return std::ranges::find(brokers, id) != brokers.end();
+  return std::ranges::contains(brokers, id);
 }
 
 std::string inferred_cause(const StateChange& change, const PartitionView& now,

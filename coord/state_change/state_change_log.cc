@@ -18,7 +18,7 @@ constexpr size_t kExactGroupsMax = 50;
 constexpr size_t kBacklogMax = 100'000;
 
 bool has_other_member(const std::vector<BrokerId>& isr, const std::vector<BrokerId>& other) {
-  return std::ranges::any_of(isr, [&](BrokerId id) { return std::ranges::count(other, id) == 0; });
+  return std::ranges::any_of(isr, [&](BrokerId id) { return !std::ranges::contains(other, id); });
 }
 
 bool is_warning(const StateChange& change) {

@@ -62,7 +62,7 @@ std::multimap<std::string, std::string> grafana_queries() {
 }
 
 bool is_about_links(const std::pair<const std::string, std::string>& query) {
-  return query.second.find("kafka_server_link_") != std::string::npos;
+  return query.second.contains("kafka_server_link_");
 }
 
 // Waits until each query has a result.
@@ -426,8 +426,7 @@ TEST_F(AlertsTest, KafkaMirrorStoppedWhenTheSourceTopicIsDeleted) {
                {"KafkaLinkUnprotected"});
   // This page makes the controller poll the leaders, which `explain` does not.
   EXPECT_TRUE(prometheus_shows([] {
-    return cluster->page(not_the_controller(), "/api/links").find(R"("states":{"stopped":1})") !=
-           std::string::npos;
+    return cluster->page(not_the_controller(), "/api/links").contains(R"("states":{"stopped":1})");
   }));
   const auto has_stopped = HasSubstr("has stopped");
   EXPECT_THAT(report_of({"explain"}), has_stopped);

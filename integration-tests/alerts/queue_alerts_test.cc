@@ -73,15 +73,13 @@ class QueueAlertsTest : public ClusterFixture<QueueAlertsTest> {
          outcome});
   }
   static bool explains(const std::string& group, const std::string& kind) {
-    return eventually_slowly(kTimeoutMs, [&] {
-      return run({"explain", "--group", group}).find(kind) != std::string::npos;
-    });
+    return eventually_slowly(kTimeoutMs,
+                             [&] { return run({"explain", "--group", group}).contains(kind); });
   }
   static bool fires(const std::string& alert, const std::string& summary) {
     return eventually_slowly(kTimeoutMs, [&] {
       return std::ranges::any_of(prometheus->alerts(), [&](const PrometheusAlert& each) {
-        return each.is_firing && each.name == alert &&
-               each.summary.find(summary) != std::string::npos;
+        return each.is_firing && each.name == alert && each.summary.contains(summary);
       });
     });
   }

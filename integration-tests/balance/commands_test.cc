@@ -96,12 +96,12 @@ TEST_F(BalanceCommands, MovesAreThrottledReassignmentsAndLeaveTheOperatorsConfig
   std::string configs;
   ASSERT_TRUE(eventually_slowly(kTimeoutMs, [&] {
     configs = dynamic_configs();
-    return configs.find("rate=123456789") != std::string::npos;
+    return configs.contains("rate=123456789");
   }));
   // At this rate the moves last until they are listed, however slow the machine is.
   cluster().run("balance --execute --throttle 10000");
   EXPECT_TRUE(eventually_slowly(kTimeoutMs, [&] {
-    return cluster().run("kafka-reassign-partitions --list").find(topic_) != std::string::npos;
+    return cluster().run("kafka-reassign-partitions --list").contains(topic_);
   }));
   const int64_t begin_ns = monotonic_ns();
   cluster().run("balance --resume --execute --wait --throttle " + std::to_string(kRate));

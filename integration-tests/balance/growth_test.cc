@@ -131,7 +131,7 @@ class BalanceUnderLoad : public testing::Test {
     EXPECT_NE(cluster_.run(command).find(remedy), std::string::npos);
     cluster_.run("kafka-configs " + remedy);
     EXPECT_TRUE(eventually_slowly(BalancedCluster::kTimeoutMs, [&] {
-      return cluster_.run(command).find("min.insync.replicas") == std::string::npos;
+      return !cluster_.run(command).contains("min.insync.replicas");
     }));
   }
 

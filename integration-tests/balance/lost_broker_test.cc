@@ -44,7 +44,7 @@ class LostBroker : public testing::Test {
     for (const char* entity : {"topics/moved", "topics/deleted", "brokers/1", "brokers/2"}) {
       const std::string config =
           cluster_.znodes().text(std::string("/config/") + entity).value_or("");
-      if (config.find("throttled") != std::string::npos) found += config;
+      if (config.contains("throttled")) found += config;
     }
     return found;
   }

@@ -37,9 +37,7 @@ class AdministrationTools : public ClusterFixture<AdministrationTools> {
   }
 };
 
-bool has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool has(const std::string& text, const std::string& part) { return text.contains(part); }
 
 TEST_F(AdministrationTools, AReassignmentIsPlannedCarriedOutAndVerified) {
   run("kafka-topics", {"--create", "--topic", "moved", "--replica-assignment", "1:2"});

@@ -110,8 +110,7 @@ TEST_F(ShareToolsTest, AGroupIsListedAndChangesOnlyWithoutMembers) {
   run("kafka-consumer-groups",
       {"--reset-offsets", "--group", "plain", "--topic", "busy", "--to-latest", "--execute"});
   Child member = start("kafka-console-share-consumer", consuming("busy", {}));
-  ASSERT_TRUE(eventually(client_timeout_ms,
-                         [&] { return member.output().find("r0\n") != std::string::npos; }));
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] { return member.output().contains("r0\n"); }));
   EXPECT_THAT(run("kafka-groups", {"--list"}), ContainsRegex("busy +Share +share.*plain +Classic"));
   EXPECT_THAT(run("kafka-groups", {"--list", "--consumer"}), Not(HasSubstr("busy")));
   EXPECT_THAT(run("kafka-consumer-groups", {"--describe", "--group", "busy"}, 1),

@@ -312,9 +312,8 @@ TEST_F(ZookeeperTunnelTest, BrokerProtectsItsZnodes) {
   std::filesystem::copy(directory + "/misnamed/broker.pem", certificate,
                         std::filesystem::copy_options::overwrite_existing);
   EXPECT_TRUE(eventually(30'000, [&] {
-    return cluster.broker(1).output().find(
-               "The certificates of connections to ZooKeeper changed: new connections use them") !=
-           std::string::npos;
+    return cluster.broker(1).output().contains(
+        "The certificates of connections to ZooKeeper changed: new connections use them");
   }));
   EXPECT_EQ(cluster.stop_broker(1), 0);
 }
@@ -397,14 +396,13 @@ TEST_F(ZookeeperTunnelTest, BrokersLogInWithTicketsOfKerberos) {
   // The second broker takes over znodes that the first one created.
   EXPECT_EQ(cluster.stop_broker(1), 0);
   EXPECT_TRUE(eventually(30'000, [&] {
-    return cluster.broker(2).output().find("broker 2 is the controller") != std::string::npos;
+    return cluster.broker(2).output().contains("broker 2 is the controller");
   })) << cluster.broker(2).last_lines();
   EXPECT_EQ(cluster.stop_broker(2), 0);
 
   // While it cannot get tickets, the broker logs the failure and keeps retrying.
   const auto says = [&](const std::string& words) {
-    return eventually(30'000,
-                      [&] { return cluster.broker(1).output().find(words) != std::string::npos; });
+    return eventually(30'000, [&] { return cluster.broker(1).output().contains(words); });
   };
   realm.stop_kdc();
   cluster.start_broker(

@@ -108,8 +108,7 @@ std::vector<std::string> Browser::errors() {
   const json::value log = call(address_, "/se/log", json::object{{"type", "browser"}});
   for (const json::value& entry : log.as_array()) {
     const std::string message(entry.at("message").as_string());
-    const bool is_api_failure =
-        entry.at("source") == "network" && message.find("/api/") != std::string::npos;
+    const bool is_api_failure = entry.at("source") == "network" && message.contains("/api/");
     if (entry.at("level") == "SEVERE" && !is_api_failure) found.push_back(message);
   }
   return found;

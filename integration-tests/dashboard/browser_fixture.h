@@ -51,7 +51,7 @@ class BrowserFixture : public ClusterFixture<Suite> {
   }
   // Waits until an element that matches the CSS selector shows `text`.
   static ::testing::AssertionResult shows(const std::string& selector, const std::string& text) {
-    const auto is_shown = [&] { return browser().text(selector).find(text) != std::string::npos; };
+    const auto is_shown = [&] { return browser().text(selector).contains(text); };
     if (eventually_slowly(2 * client_timeout_ms, is_shown)) return ::testing::AssertionSuccess();
     return ::testing::AssertionFailure() << "The page shows:\n" << browser().text("body");
   }

@@ -57,7 +57,7 @@ class OutageTest : public BrowserFixture<OutageTest> {
   static bool any_broker_has(const std::string& text, const Read& read) {
     return eventually_slowly(2 * client_timeout_ms, [&] {
       return std::ranges::any_of(cluster().broker_ids(), [&](int id) {
-        return cluster().broker(id).runs() && read(id).find(text) != std::string::npos;
+        return cluster().broker(id).runs() && read(id).contains(text);
       });
     });
   }

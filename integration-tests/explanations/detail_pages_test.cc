@@ -31,7 +31,7 @@ std::string await_detail_page(const LocalCluster& cluster, int broker, const std
   std::string page;
   const bool has_text = eventually(30'000, [&] {
     page = detail_page(cluster, broker, target, password);
-    return page.find(text) != std::string::npos;
+    return page.contains(text);
   });
   EXPECT_TRUE(has_text) << target << " lacks " << text << ": " << page;
   return page;
@@ -79,8 +79,7 @@ TEST(DetailPages, AnyBrokerShowsRecordsUntilTheClusterGetsSecurity) {
   EXPECT_EQ(detail_field(broker, "/is_quokka"), "true");
   EXPECT_NE(detail_field(broker, "/log_dirs/0/usable_bytes"), "null");
   EXPECT_TRUE(eventually(10'000, [&] {
-    return cluster.broker(1).output().find("127.0.0.1 reads records of orders-0") !=
-           std::string::npos;
+    return cluster.broker(1).output().contains("127.0.0.1 reads records of orders-0");
   }));
 
   cluster.start_broker(4, {{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},

@@ -51,7 +51,7 @@ class ExplanationsTest : public ClusterFixture<ExplanationsTest> {
     EXPECT_TRUE(eventually(client_timeout_ms,
                            [&] {
                              told = page_body(cluster().page(broker, "/explain?" + question));
-                             return told.find(words) != std::string::npos;
+                             return told.contains(words);
                            }))
         << "not told: " << words << "\nbut: " << told;
   }
@@ -138,7 +138,7 @@ TEST_F(ExplanationsTest, ZookeeperThatHangs) {
   ASSERT_EQ(cluster().stop_broker(stopped), 0);
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
     return page_body(cluster().page(another_than(stopped), "/explain?topic=lonely"))
-               .find("(offline)") != std::string::npos;
+        .contains("(offline)");
   }));
   cluster().zookeeper(1).pause();
   for (const int broker : {another_than(stopped), another_than(another_than(stopped))}) {
@@ -176,8 +176,8 @@ TEST_F(ExplanationsTest, AStopThatWaitsForAClient) {
   ASSERT_TRUE((*connection)->tell(request, 11, Duration::millis(client_timeout_ms)).ok());
   cluster().broker(leader).terminate();
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
-    return cluster().broker(leader).output().find(
-               "Waiting for clients that have not read their answers yet") != std::string::npos;
+    return cluster().broker(leader).output().contains(
+        "Waiting for clients that have not read their answers yet");
   }));
   reader.reset();
   EXPECT_EQ(cluster().broker(leader).wait(client_timeout_ms), 0);
@@ -269,9 +269,8 @@ TEST_F(ExplanationsTest, AGroupThatIsBehind) {
     const std::vector<int> brokers = cluster().broker_ids();
     return std::any_of(brokers.begin(), brokers.end(), [](int broker) {
       return cluster()
-                 .page(broker, "/metrics")
-                 .find("kafka_consumergroup_lag{consumergroup=\"behind\",topic=\"read\"} 6") !=
-             std::string::npos;
+          .page(broker, "/metrics")
+          .contains("kafka_consumergroup_lag{consumergroup=\"behind\",topic=\"read\"} 6");
     });
   }));
 
@@ -328,8 +327,7 @@ TEST_F(ExplanationsTest, AGroupThatIsSlowerThanProducers) {
     const std::unique_ptr<RdKafka::Message> message(consumer->consume(100));
     if (message->err() == RdKafka::ERR_NO_ERROR) consumer->commitSync(message.get());
     told = page_body(cluster().page(1, "/explain?group=slow"));
-    return told.find("The group reads more slowly than producers write: flooded-0") !=
-           std::string::npos;
+    return told.contains("The group reads more slowly than producers write: flooded-0");
   })) << told;
 }
 
@@ -395,7 +393,7 @@ TEST_F(ExplanationsTest, ATransactionThatIsOpen) {
   std::string told;
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
     told = page_body(cluster().page(1, "/explain?topic=paid"));
-    return told.find("transactional id payments") != std::string::npos;
+    return told.contains("transactional id payments");
   })) << told;
   EXPECT_NE(told.find("see nothing from offset 0 on"), std::string::npos) << told;
   payments.commit();
@@ -412,8 +410,7 @@ TEST_F(ExplanationsTest, AClientThatIsThrottled) {
   const auto is_told = [&] {
     const std::optional<Problem> told =
         problem_told_by(cluster(), 1, "client-throttled", "client greedy");
-    return told &&
-           told->cause.find("its quota producer_byte_rate allows 10000") != std::string::npos;
+    return told && told->cause.contains("its quota producer_byte_rate allows 10000");
   };
   // Brokers cache their findings for a few seconds. A client that kept producing during that time
   // would be throttled for minutes.
@@ -467,7 +464,7 @@ TEST_F(ExplanationsTest, AClientThatSpeaksAnotherProtocol) {
   std::string told;
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
     told = page_body(cluster().page(1, "/explain?client=127.0.0.1"));
-    return told.find("speaks HTTP, not the Kafka protocol") != std::string::npos;
+    return told.contains("speaks HTTP, not the Kafka protocol");
   })) << told;
 }
 

@@ -64,7 +64,7 @@ TEST_F(FailoverExplanationsTest, AKilledBrokerThatIsStillRegistered) {
 
   // The series of a report ends with the report.
   const auto has_report = [&] {
-    return cluster().page(other, "/metrics").find("suspect=\"" + id + "\"") != std::string::npos;
+    return cluster().page(other, "/metrics").contains("suspect=\"" + id + "\"");
   };
   EXPECT_TRUE(has_report());
   znodes().remove("/brokers/ids/" + id);

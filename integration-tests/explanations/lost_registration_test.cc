@@ -28,7 +28,7 @@ TEST_F(LostRegistrationTest, TheDisplacedBrokerReportsItAsTheBootstrapServer) {
                               "/quokka-tools' explain --bootstrap-server " +
                               cluster().address(displaced);
   const auto is_reported = [&] {
-    return shell(explain).output.find("broker " + id + " (registration-lost)") != std::string::npos;
+    return shell(explain).output.contains("broker " + id + " (registration-lost)");
   };
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, is_reported));
 

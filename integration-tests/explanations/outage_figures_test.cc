@@ -85,7 +85,7 @@ TEST_F(OutageFiguresTest, AReplicaStandsInForALeaderThatHangs) {
   EXPECT_TRUE(eventually_slowly(kTimeoutMs, [&] {
     consumer->commitAsync({offset.get()});
     return cluster_.page(coordinator, "/api/group?group=billing")
-               .find("Commits may be waiting for a replica") != std::string::npos;
+        .contains("Commits may be waiting for a replica");
   })) << "the coordinator must not be called silent";
   cluster_.broker(coordinator % 3 + 1).resume();
 }
@@ -131,8 +131,8 @@ TEST_F(OutageFiguresTest, LagAndHistoryOutlastTheCoordinator) {
   })) << rows;
   EXPECT_TRUE(eventually(kTimeoutMs, [&] {
     const std::string told = cluster_.page(second, "/explain?group=billing");
-    return told.find("the 30 records left") != std::string::npos &&
-           told.find("No leader reports the end offset") != std::string::npos;
+    return told.contains("the 30 records left") &&
+           told.contains("No leader reports the end offset");
   }));
   EXPECT_TRUE(eventually(kTimeoutMs, [&] { return first_sample(second, lost) == sample; }));
 

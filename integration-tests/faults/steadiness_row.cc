@@ -70,7 +70,7 @@ std::vector<std::string> broker_log_lines_with(Scene& scene, std::string_view te
   for (const int id : scene.cluster().broker_ids()) {
     std::istringstream log(scene.cluster().broker(id).output());
     for (std::string line; std::getline(log, line);)
-      if (line.find(text) != std::string::npos) found.push_back(line);
+      if (line.contains(text)) found.push_back(line);
   }
   return found;
 }

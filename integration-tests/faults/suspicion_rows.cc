@@ -15,7 +15,7 @@ HangingWrites hanging_writes(Scene& scene) { return HangingWrites(scene.cluster(
 
 bool has_left_all_isrs(Scene& scene, int broker) {
   for (int32_t partition = 0; partition < Scene::partitions; ++partition)
-    if (std::ranges::count(scene.in_sync(partition), broker) > 0) return false;
+    if (std::ranges::contains(scene.in_sync(partition), broker)) return false;
   return true;
 }
 

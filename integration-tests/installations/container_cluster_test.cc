@@ -62,7 +62,7 @@ KAFKA_QUOKKA_HEALTH_PORT=-1
 QUOKKA_ZOOKEEPER_PORT=@PORT3@)",
                   {"@ROOT@/etc/kafka/docker/run"});
     ASSERT_TRUE(eventually(60'000, [&] {
-      return machine.process().output().find("from RECOVERY to RUNNING") != std::string::npos;
+      return machine.process().output().contains("from RECOVERY to RUNNING");
     })) << machine.process().output();
     if (is_new) use_both_coordinators(bootstrap);
     EXPECT_EQ(internal_replication_factors(bootstrap), (std::vector<size_t>{1, 1}));
@@ -94,7 +94,7 @@ TEST_F(InstallationsTest, ThreeContainersReplicateOffsetsThoughAClientWaitsAtThe
   const std::string bootstrap = machine.expand("127.0.0.1:@PORT1@");
   auto client = std::async(std::launch::async, use_both_coordinators, bootstrap);
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
-    return machine.process().output().find("Delaying the creation of") != std::string::npos;
+    return machine.process().output().contains("Delaying the creation of");
   }));
   for (Installation& each : others) start_container(each, kMinimalVariables);
   client.get();

@@ -271,7 +271,7 @@ TEST_F(EntryPointTest, ContainersOnOneNetworkGetDifferentHealthPorts) {
     std::string text;
     ASSERT_TRUE(eventually(LocalCluster::ready_timeout_ms, [&] {
       text = each.process().output();
-      return text.find(line) != std::string::npos;
+      return text.contains(line);
     }));
     ports.insert(text.substr(text.find(line) + line.size()));
   }

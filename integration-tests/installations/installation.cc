@@ -106,9 +106,7 @@ int Installation::run(const std::string& variables, const std::vector<std::strin
 }
 
 void Installation::wait_until_ready() {
-  const auto has_started = [this] {
-    return process_.output().find(" serves clients, ") != std::string::npos;
-  };
+  const auto has_started = [this] { return process_.output().contains(" serves clients, "); };
   eventually(LocalCluster::ready_timeout_ms, [&] { return has_started() || !process_.runs(); });
   if (!has_started()) throw std::runtime_error("no broker started:\n" + process_.last_lines());
 }

@@ -23,7 +23,7 @@ constexpr const char* kAccept =
 void await_stop(const Site& site, const std::string& reason) {
   site.await("orders", "a stop because of: " + reason, [&](const links::LinkReport& link) {
     const links::MirrorReport mirror = mirror_in(link, "orders");
-    return mirror.state == "stopped" && mirror.problem.find(reason) != std::string::npos;
+    return mirror.state == "stopped" && mirror.problem.contains(reason);
   });
 }
 

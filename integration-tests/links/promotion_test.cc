@@ -204,7 +204,7 @@ TEST(LinkPromotionTest, AMirrorIsCompactedAndItsProducerResetSurvivesThat) {
     write_numbered(site, "table", stem + std::string(600, 'x'), 6);
     return reaches(west, "table", bounds_of(site, "table")) && eventually_slowly(kWaitMs, [&] {
              return std::ranges::count_if(batches_of(west, 1, "table"), [&](const auto& batch) {
-                      return batch.find(stem) != std::string::npos;
+                      return batch.contains(stem);
                     }) <= 2;
            });
   };
@@ -300,8 +300,7 @@ TEST(LinkPromotionTest, ReverseSavesTheExtraRecordsAndCopiesOnlyTheDifference) {
     EXPECT_THAT(east.run_rejected(reverse), HasSubstr("forgotten (topic orders)"));
   }
   ASSERT_TRUE(eventually_slowly(kWaitMs, [&] {
-    return east.run("kafka-consumer-groups --describe --group forgotten --state").find("Empty") !=
-           std::string::npos;
+    return east.run("kafka-consumer-groups --describe --group forgotten --state").contains("Empty");
   }));
   EXPECT_THAT(east.run(reverse), HasSubstr("Set aside offsets 10 to 12 of orders-0."));
   ASSERT_TRUE(becomes_identical(west, east, "orders"));

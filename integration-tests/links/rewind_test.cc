@@ -30,7 +30,7 @@ void diverge(const Site& east, const Site& west) {
 
 void await_problem(const Site& site, const std::string& text) {
   site.await("orders", "a problem with: " + text, [&](const links::LinkReport& link) {
-    return mirror_in(link, "orders").problem.find(text) != std::string::npos;
+    return mirror_in(link, "orders").problem.contains(text);
   });
 }
 
@@ -40,8 +40,7 @@ TEST(LinkRewindTest, ACrashRightAfterTheTruncationLeavesNoGroupBeyondIt) {
   commit(west, "ahead", "orders", {5});
   commit(west, "behind", "orders", {2});
   auto interrupted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
-  ASSERT_TRUE(eventually(
-      kWaitMs, [&] { return west.logs().find("Truncated the mirror") != std::string::npos; }));
+  ASSERT_TRUE(eventually(kWaitMs, [&] { return west.logs().contains("Truncated the mirror"); }));
   west.servers().kill_broker(1);
   west.start_broker(1);
   if (interrupted.get().status != 0) west.run(kRevert);
@@ -60,8 +59,7 @@ TEST(LinkRewindTest, TheRewindIsFsyncedBeforeTheTruncation) {
   west.restart_broker(1, {{"LD_PRELOAD", preload_path("failing_calls")},
                           {"FAULT_CALLS", "kill sync __consumer_offsets-0/0 1"}});
   auto interrupted = std::async(std::launch::async, [&] { return west.tool(kRevert); });
-  ASSERT_TRUE(
-      eventually(kWaitMs, [&] { return west.logs().find("fault: sync") != std::string::npos; }));
+  ASSERT_TRUE(eventually(kWaitMs, [&] { return west.logs().contains("fault: sync"); }));
   EXPECT_EQ(batches_of(west, 1, "orders").size(), 5U);
   EXPECT_THAT(west.logs(), testing::Not(testing::HasSubstr("Truncated the mirror")));
 

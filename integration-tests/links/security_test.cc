@@ -240,9 +240,8 @@ TEST_F(LinkSecurityTest, ALinkReportsAnExpiredTokenAndGoesOnWithTheNext) {
   east().create_topic("expiry");
   sites->issue_token(10);
   west().run(create_with("expiry", sites->sasl, with_token(sites->path("token"))));
-  EXPECT_TRUE(eventually_slowly(kWaitMs, [] {
-    return west().tool("link status").output.find("the token has expired") != std::string::npos;
-  }));
+  EXPECT_TRUE(eventually_slowly(
+      kWaitMs, [] { return west().tool("link status").output.contains("the token has expired"); }));
   sites->issue_token(3600);
   write(east(), "expiry", {});
   EXPECT_TRUE(becomes_identical(east(), west(), "expiry", 0));

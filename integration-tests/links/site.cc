@@ -104,7 +104,7 @@ void Site::await_protection(const std::string& link) const {
 
 links::LinkGap Site::await_gap(const std::string& link, const std::string& kind) const {
   const links::LinkReport report = await(link, kind, [&](const links::LinkReport& each) {
-    return std::ranges::count(each.gaps, kind, &links::LinkGap::kind) > 0;
+    return std::ranges::contains(each.gaps, kind, &links::LinkGap::kind);
   });
   return *std::ranges::find(report.gaps, kind, &links::LinkGap::kind);
 }

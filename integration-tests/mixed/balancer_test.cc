@@ -46,15 +46,15 @@ TEST_P(MixedBalancerTest, KafkaBrokersTakePartAndTheirThrottlesAreRemoved) {
   ASSERT_EQ(started.status, 0) << started.output;
   EXPECT_TRUE(eventually(30'000, [&] {
     const std::string now = configs();
-    return now.find(R"("follower.replication.throttled.rate":"20000")") != std::string::npos &&
-           now.find("follower.replication.throttled.replicas") != std::string::npos;
+    return now.contains(R"("follower.replication.throttled.rate":"20000")") &&
+           now.contains("follower.replication.throttled.replicas");
   })) << configs();
 
   scene.move_controller(one_of_kafka());
   scene.move_controller(one_of_quokka());
   const ShellResult finished = quokka("balance --resume --throttle 50000000 --execute --wait");
   ASSERT_EQ(finished.status, 0) << finished.output;
-  eventually(30'000, [&] { return configs().find("throttled") == std::string::npos; });
+  eventually(30'000, [&] { return !configs().contains("throttled"); });
   EXPECT_THAT(configs(), Not(HasSubstr("throttled")));
   for (int32_t partition = 0; partition < kPartitions; ++partition)
     EXPECT_EQ(scene.znodes().partition_state("moved", partition).value().isr.size(), 3u);

@@ -139,7 +139,7 @@ TEST_F(MixedRestoreTest, RecordsThatKafkaHasWrittenInALostEpochNeedTheOperator) 
   run_tool({"recover-metadata", "--config", cluster_->properties_file(kKafka), "--execute"});
   for (const int id : {kAhead, kStale, kKafka}) start(id);
   ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
-    return cluster_->explanation().find("offset 50 differs") != std::string::npos;
+    return cluster_->explanation().contains("offset 50 differs");
   })) << cluster_->explanation();
   EXPECT_EQ(leader(), -1);
 
@@ -162,7 +162,7 @@ TEST_F(MixedRestoreTest, RecordsAboveKafkasHighWatermarkAreCompared) {
   run_tool({"recover-metadata", "--config", cluster_->properties_file(kKafka), "--execute"});
   for (const int id : {kAhead, kStale, kKafka}) start(id);
   ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
-    return cluster_->explanation().find("offset 50 differs") != std::string::npos;
+    return cluster_->explanation().contains("offset 50 differs");
   })) << cluster_->explanation();
 }
 

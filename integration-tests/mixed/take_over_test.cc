@@ -216,19 +216,19 @@ class TakeOverTest : public testing::Test {
   // stop every broker on this machine, including those of other tests.
   void perform(const std::string& command, int broker) {
     const bool is_for_kafka = command.starts_with(R"("$KAFKA_HOME"/bin/)");
-    if (command.find("/kafka-server-stop.sh") != std::string::npos) {
+    if (command.contains("/kafka-server-stop.sh")) {
       ASSERT_EQ(cluster_->runs_kafka(broker), is_for_kafka);
       ASSERT_THAT(cluster_->stop_broker(broker), testing::AnyOf(0, 143));
     } else if (command.ends_with(R"(/kafka-server-start.sh -daemon "$CONFIG")")) {
       cluster_->start_in_place(broker, is_for_kafka);
     } else {
       ShellResult result = run(command, broker);
-      if (result.output.find("(stray-directory)") != std::string::npos) {
+      if (result.output.contains("(stray-directory)")) {
         move_strays_as_advised(broker);
         result = run(command, broker);
       }
       ASSERT_EQ(result.status, 0) << ends_of_logs() << result.output;
-      if (command.find("--wait-for-brokers") != std::string::npos) expect_service();
+      if (command.contains("--wait-for-brokers")) expect_service();
     }
   }
 

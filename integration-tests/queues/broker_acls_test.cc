@@ -38,7 +38,7 @@ class BrokerAclsTest : public testing::Test {
     return eventually_slowly(client_timeout_ms, condition);
   }
   bool comes_to_show(const std::string& path, const std::string& text) const {
-    return comes_true([&] { return cluster_.page(2, path).find(text) != std::string::npos; });
+    return comes_true([&] { return cluster_.page(2, path).contains(text); });
   }
 
   LocalCluster cluster_{{.brokers = 2, .start_brokers = false, .with_broker_acls = true}};
@@ -77,8 +77,7 @@ TEST_F(BrokerAclsTest, NoFeatureNeedsMoreThanClusterAction) {
   EXPECT_TRUE(comes_to_show("/api/groups", "workers"));
   EXPECT_TRUE(comes_true([&] {
     const std::string metrics = cluster_.page(1, "/metrics") + cluster_.page(2, "/metrics");
-    return metrics.find(R"(kafka_consumergroup_lag_seconds{consumergroup="readers")") !=
-           std::string::npos;
+    return metrics.contains(R"(kafka_consumergroup_lag_seconds{consumergroup="readers")");
   }));
   for (const char* path : {"/api/topic?topic=jobs", "/api/broker?broker=1", "/api/history"})
     EXPECT_THAT(cluster_.page(2, path),

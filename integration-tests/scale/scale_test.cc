@@ -168,7 +168,7 @@ class ScaleTest : public testing::Test {
     run_tool(fmt::format("decommission --broker {} --execute --wait", id));
     EXPECT_EQ(cluster_.stop_broker(id), 0);
     await_partitions([&](const auto& each) {
-      return each.isrs()->size() == 3 && std::ranges::count(*each.replicas(), id) == 0;
+      return each.isrs()->size() == 3 && !std::ranges::contains(*each.replicas(), id);
     });
   }
 
@@ -177,7 +177,7 @@ class ScaleTest : public testing::Test {
                              "/metrics?partitions=false"}) {
       const int64_t begin_ns = monotonic_ns();
       const std::string page = cluster_.page(bystander_, path);
-      EXPECT_TRUE(page.substr(0, 20).find(" 200 ") != std::string::npos) << path << ": " << page;
+      EXPECT_TRUE(page.substr(0, 20).contains(" 200 ")) << path << ": " << page;
       fmt::print("{}: {} bytes in {:.2f} s\n", path, page.size(), seconds_since(begin_ns));
     }
     EXPECT_NE(cluster_.page(bystander_, "/metrics").find("partition=\""), std::string::npos);

@@ -114,8 +114,7 @@ void expect_nobody_deposed_by_isolated_broker(int brokers, Network::Block how) {
   EXPECT_EQ(cluster.observer().controller(), controller);
   for (const auto& [name, state] : cluster.observer().states()) {
     EXPECT_EQ(state.leader, before.at(name).leader);
-    EXPECT_EQ(std::ranges::count(state.isr, BrokerId(isolated)) > 0,
-              state.leader.value == isolated);
+    EXPECT_EQ(std::ranges::contains(state.isr, BrokerId(isolated)), state.leader.value == isolated);
   }
   EXPECT_FALSE(cluster.violation()) << cluster.violation().value_or("");
 }
@@ -165,7 +164,7 @@ TEST_F(SimulatedFailoverTest, AMajorityThatFailsAtOnceIsReplacedQuickly) {
     cluster.run_for(Duration::seconds(1));
     const MonoTime failed_at = cluster.now();
     for (int id = 1; id <= 7; ++id)
-      if (std::ranges::count(survivors, BrokerId(id)) == 0) fail(cluster, id, failure);
+      if (!std::ranges::contains(survivors, BrokerId(id))) fail(cluster, id, failure);
     cluster.run_for(kFailureTime);
     EXPECT_LE(probe.longest_pause_since(failed_at).to_millis(),
               failure == Failure::killed ? 1000 : 4000);
@@ -248,7 +247,7 @@ TEST_F(SimulatedFailoverTest, AnIsolatedRackAcknowledgesNoRecordThatItLoses) {
   std::vector<BrokerId> followers = state.isr;
   std::erase(followers, state.leader);
   for (int id = 1; id <= 4; ++id) {
-    if (std::ranges::count(followers, BrokerId(id)) > 0) continue;
+    if (std::ranges::contains(followers, BrokerId(id))) continue;
     cluster.broker(id).hold_session(true);
     for (const BrokerId follower : followers) {
       const std::string inside = cluster.broker(id).host(),

@@ -19,7 +19,7 @@ bool LossBudget::has_recovered() const {
   const BrokerId id(loser_->id());
   return std::ranges::all_of(observer_.states_of_all_topics(), [&](const auto& each) {
     const auto& [name, state] = each;
-    if (state.eligibility.empty() && std::ranges::count(state.isr, id) == 0) return true;
+    if (state.eligibility.empty() && !std::ranges::contains(state.isr, id)) return true;
     const PartitionPtr replica = loser_->node()->replicas()->find(name.topic, name.partition);
     return replica && replica->log()->integrity == LogIntegrity::intact;
   });

@@ -47,8 +47,7 @@ class BoardScrape {
     std::vector<double> found;
     for (const auto& [series, value] : samples_) {
       bool matches = series.substr(0, series.find('{')) == metric;
-      for (const std::string& label : labels)
-        matches = matches && series.find(label) != std::string::npos;
+      for (const std::string& label : labels) matches = matches && series.contains(label);
       if (matches) found.push_back(value);
     }
     return found;

@@ -63,7 +63,7 @@ class ExpiringCredentials : public testing::Test {
   void expect_recovery() {
     EXPECT_EQ(produce(cluster->bootstrap(), {}, "t"), RdKafka::ERR_NO_ERROR);
     EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
-      return cluster->explanation().find("authentication-fails") == std::string::npos;
+      return !cluster->explanation().contains("authentication-fails");
     }));
   }
   std::string path(const std::string& file) const { return files.directory() + "/" + file; }
@@ -99,7 +99,7 @@ TEST_F(ExpiringCredentials, BrokersAndToolsOutlastAnOutageOfTheIdentityProvider)
     const auto response = tool.metadata(std::nullopt, false);
     if (response) return false;
     EXPECT_TRUE(is_retriable(response.code())) << response.error().message;
-    return response.error().message.find("the token has expired") != std::string::npos;
+    return response.error().message.contains("the token has expired");
   }));
   expect_finding("the token has expired", "broker 3");
   expect_finding("This report is incomplete", "other brokers");

@@ -63,7 +63,7 @@ class FastFailoverTest : public ::testing::Test {
   }
   bool is_left_out(int id) {
     return std::ranges::none_of(std::array{0, 1, 2}, [&](int32_t partition) {
-      return std::ranges::count(state(partition).isr, BrokerId(id)) > 0;
+      return std::ranges::contains(state(partition).isr, BrokerId(id));
     });
   }
   void expect_writes_through(int id) {
@@ -77,8 +77,7 @@ class FastFailoverTest : public ::testing::Test {
     }));
   }
   bool logs(int id, const std::string& text) {
-    return eventually(kPatienceMs,
-                      [&] { return cluster_.broker(id).output().find(text) != std::string::npos; });
+    return eventually(kPatienceMs, [&] { return cluster_.broker(id).output().contains(text); });
   }
 
   struct RelayOfBroker {

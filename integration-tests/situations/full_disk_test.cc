@@ -31,8 +31,8 @@ class FullDiskTest : public ::testing::Test {
     tool({"kafka-configs", "--alter", "--broker", std::to_string(broker), "--add-config",
           "quokka.log.dir.reserve.bytes=" + std::to_string(free * 3 / 2)});
     ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
-      return cluster_->page(broker, "/api/problems").find("disk-full") != std::string::npos &&
-             cluster_->broker(broker).output().find("Rejecting records") != std::string::npos;
+      return cluster_->page(broker, "/api/problems").contains("disk-full") &&
+             cluster_->broker(broker).output().contains("Rejecting records");
     })) << cluster_->explanation();
   }
   // Returns the number of records that were acknowledged.
@@ -46,9 +46,8 @@ class FullDiskTest : public ::testing::Test {
         std::ranges::count(producer.flush(), RdKafka::ERR_NO_ERROR, &Delivery::error));
   }
   bool explains(const std::string& words) {
-    return eventually_slowly(client_timeout_ms, [&] {
-      return cluster_->explanation().find(words) != std::string::npos;
-    });
+    return eventually_slowly(client_timeout_ms,
+                             [&] { return cluster_->explanation().contains(words); });
   }
 
   std::optional<SmallDisk> disk_;

@@ -140,7 +140,7 @@ class HangingDiskFailoverTest : public HangingDiskTest {
       if (each->topic() != topic) continue;
       for (const auto* partition : *each->partitions()) {
         if (partition->leader() == 1) ++share.first;
-        if (std::ranges::count(*partition->isrs(), 1) > 0) ++share.second;
+        if (std::ranges::contains(*partition->isrs(), 1)) ++share.second;
       }
     }
     return share;
@@ -150,7 +150,7 @@ class HangingDiskFailoverTest : public HangingDiskTest {
   }
   bool is_hung(const std::string& directory) const {
     const std::string series = R"(name="LogDirectoryHung",logDirectory=")" + directory + "\"} 1";
-    return cluster_.page(1, "/metrics").find(series) != std::string::npos;
+    return cluster_.page(1, "/metrics").contains(series);
   }
   static void send_to_all(KafkaProducer& producer, const std::string& topic,
                           const std::string& value) {

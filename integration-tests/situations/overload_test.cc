@@ -35,14 +35,14 @@ TEST(OverloadTest, ExplainNamesTheClientThatSaturatesABroker) {
                cluster.address(1), "--workloads", "metadata-storm", "--seconds", "120"},
               cluster.directory() + "/storm.log");
   std::string explanation;
-  EXPECT_TRUE(eventually_slowly(
-      client_timeout_ms,
-      [&] {
-        producer.send("wide", 0, "record");
-        producer.flush_all_delivered();
-        explanation = page_body(cluster.page(1, "/explain?client=quokka-bench"));
-        return explanation.find("mostly for Metadata requests") != std::string::npos;
-      }))
+  EXPECT_TRUE(eventually_slowly(client_timeout_ms,
+                                [&] {
+                                  producer.send("wide", 0, "record");
+                                  producer.flush_all_delivered();
+                                  explanation =
+                                      page_body(cluster.page(1, "/explain?client=quokka-bench"));
+                                  return explanation.contains("mostly for Metadata requests");
+                                }))
       << explanation << storm.output();
 }
 
@@ -91,7 +91,7 @@ TEST_P(FullListenerTest, ARestartedBrokerReplicatesAndExplainsButNoFurtherClient
   std::string report;
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
     report = tool("explain");
-    return report.find("This address held the most connections") != std::string::npos;
+    return report.contains("This address held the most connections");
   })) << report;
   EXPECT_THAT(report, testing::HasSubstr("on broker 1."));
   EXPECT_THAT(report, testing::Not(testing::HasSubstr("broker-silent")));
@@ -100,7 +100,7 @@ TEST_P(FullListenerTest, ARestartedBrokerReplicatesAndExplainsButNoFurtherClient
   EXPECT_TRUE(eventually_slowly(client_timeout_ms, [&] {
     leak();  // A place may have become free.
     report = tool("doctor");
-    return report.find("ERROR broker 1 (unreachable)") != std::string::npos;
+    return report.contains("ERROR broker 1 (unreachable)");
   })) << report;
   // The full broker is the controller, which knows the reassignments.
   const std::string errors = shell_quoted(cluster.directory() + "/stderr");
@@ -108,7 +108,7 @@ TEST_P(FullListenerTest, ARestartedBrokerReplicatesAndExplainsButNoFurtherClient
     leak();
     report = tool("kafka-topics --describe --topic t",
                   "2>" + errors + "; echo status $?; cat " + errors);
-    return report.find("Reassignments are not shown") != std::string::npos;
+    return report.contains("Reassignments are not shown");
   })) << report;
   // The warning must change neither stdout nor the exit status, which scripts read.
   EXPECT_THAT(report, testing::HasSubstr("status 0\n"));

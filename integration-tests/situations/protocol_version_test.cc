@@ -70,8 +70,7 @@ TEST_F(ProtocolVersionTest, GroupsAtVersion22HaveLagMetricsButNoStaticMembers) {
   producer.flush_all_delivered();
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
     return cluster_.page(1, "/metrics")
-               .find("kafka_consumergroup_lag{consumergroup=\"billing\",topic=\"orders\"} 1\n") !=
-           std::string::npos;
+        .contains("kafka_consumergroup_lag{consumergroup=\"billing\",topic=\"orders\"} 1\n");
   }));
 
   const GroupMember refused(cluster_.bootstrap(), "billing", "orders",

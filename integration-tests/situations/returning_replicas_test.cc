@@ -50,8 +50,8 @@ class ReturningReplicasTest : public ::testing::Test {
     });
   }
   bool explains(const std::string& words) {
-    return eventually_slowly(
-        client_timeout_ms, [&] { return cluster_.explanation().find(words) != std::string::npos; });
+    return eventually_slowly(client_timeout_ms,
+                             [&] { return cluster_.explanation().contains(words); });
   }
   // Broker 1 is killed as the last in-sync replica. Broker 3 is eligible.
   void lose_last_in_sync() {
@@ -62,8 +62,7 @@ class ReturningReplicasTest : public ::testing::Test {
     ASSERT_TRUE(eventually_slowly(client_timeout_ms, [&] {
       const auto state = znodes_.partition_state("t", 0);
       return state->isr.size() == 1 &&
-             tool(1, {"kafka-topics", "--describe", "--topic", "t"}).find("Isr: 1\tElr: 3\t") !=
-                 std::string::npos;
+             tool(1, {"kafka-topics", "--describe", "--topic", "t"}).contains("Isr: 1\tElr: 3\t");
     }));
     cluster_.kill_broker(1);
   }
@@ -136,7 +135,7 @@ TEST_F(ReturningReplicasTest, AFrozenReplicaIsRemovedAlthoughTheControllerDies) 
                 R"({"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[)" +
                     std::to_string(controller) + "]}]}");
   ASSERT_TRUE(eventually(client_timeout_ms, [&] {
-    return std::ranges::count(znodes_.children("/admin"), "reassign_partitions") == 0;
+    return !std::ranges::contains(znodes_.children("/admin"), "reassign_partitions");
   }));
   for (const int id : {controller, frozen}) cluster_.kill_broker(id);
   start({controller, frozen});

@@ -34,9 +34,9 @@ class UnconfirmedRestoreTest : public ::testing::Test {
   size_t count(const std::string& topic) { return records_of(cluster_.bootstrap(), topic).size(); }
   bool is_mixed() {
     return ClusterZnodes(cluster_.zookeeper_connect())
-               .text("/cluster/quokka_generation")
-               .value()
-               .find("mixed") != std::string::npos;
+        .text("/cluster/quokka_generation")
+        .value()
+        .contains("mixed");
   }
   // Leaves the log directory as Kafka does after a clean shutdown.
   void restart_after_kafka() {

@@ -40,7 +40,7 @@ class StoreOutageTest : public testing::Test {
     producer_->flush_all_delivered();
   }
   bool shows(const std::string& path, const std::string& text) const {
-    return cluster_.page(1, path).find(text) != std::string::npos;
+    return cluster_.page(1, path).contains(text);
   }
   bool comes_to_show(const std::string& path, const std::string& text) const {
     return eventually_slowly(kTimeoutMs, [&] { return shows(path, text); });

@@ -22,11 +22,6 @@ template <> struct UintOf<1> { using type = uint8_t; };
 template <> struct UintOf<2> { using type = uint16_t; };
 template <> struct UintOf<4> { using type = uint32_t; };
 template <> struct UintOf<8> { using type = uint64_t; };
-
-constexpr uint8_t swap_bytes(uint8_t v) { return v; }
-constexpr uint16_t swap_bytes(uint16_t v) { return __builtin_bswap16(v); }
-constexpr uint32_t swap_bytes(uint32_t v) { return __builtin_bswap32(v); }
-constexpr uint64_t swap_bytes(uint64_t v) { return __builtin_bswap64(v); }
 }  // namespace detail
 
 static_assert(std::endian::native == std::endian::little, "loads and stores swap: a big-endian machine needs none");
@@ -36,12 +31,12 @@ template <class T>
 T load_be(const uint8_t* at) {
   typename detail::UintOf<sizeof(T)>::type raw;
   std::memcpy(&raw, at, sizeof raw);
-  return std::bit_cast<T>(detail::swap_bytes(raw));
+  return std::bit_cast<T>(std::byteswap(raw));
 }
 
 template <class T>
 void store_be(uint8_t* at, T value) {
-  auto raw = detail::swap_bytes(std::bit_cast<typename detail::UintOf<sizeof(T)>::type>(value));
+  auto raw = std::byteswap(std::bit_cast<typename detail::UintOf<sizeof(T)>::type>(value));
   std::memcpy(at, &raw, sizeof raw);
 }
 

@@ -87,7 +87,7 @@ ResolvedValue from_directory(const std::string& directory, const std::string& ke
   const std::string path = directory + "/" + key;
   std::error_code error;
   // The key names a file in the directory itself, so it cannot lead out of allowed.paths.
-  if (key.find('/') != std::string::npos || !std::filesystem::is_regular_file(path, error))
+  if (key.contains('/') || !std::filesystem::is_regular_file(path, error))
     return not_provided(Resolution::missing, error == std::errc::permission_denied
                                                  ? "cannot read " + path + ": " + error.message()
                                                  : directory + " has no file " + key);
@@ -228,7 +228,7 @@ ResolvedValue ConfigProviders::look_up(const Provider& provider, const std::stri
   if (provider.kind == Kind::invalid)
     return not_provided(Resolution::invalid_provider, "its provider has an error");
   // The system calls would stop at a zero byte, and so use a name that was not checked.
-  if ((path + key).find('\0') != std::string::npos)
+  if ((path + key).contains('\0'))
     return not_provided(Resolution::failed, "it contains a zero byte");
   if (provider.kind == Kind::environment || provider.kind == Kind::strimzi_environment)
     return from_environment(provider, path, key);
@@ -259,7 +259,7 @@ ResolvedValue ConfigProviders::from_environment(const Provider& provider, const 
       return not_provided(Resolution::missing,
                           "the variable does not match the provider's allowlist.pattern");
   }
-  const char* const value = key.find('=') == std::string::npos ? std::getenv(key.c_str()) : nullptr;
+  const char* const value = !key.contains('=') ? std::getenv(key.c_str()) : nullptr;
   if (value == nullptr)
     return not_provided(Resolution::missing, "the environment variable is not set");
   return provided(value);

@@ -33,7 +33,7 @@ inline std::string percent_encoded(std::string_view text, std::string_view kept_
   for (const char c : text) {
     const bool is_alphanumeric =
         (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (is_alphanumeric || kept_marks.find(c) != std::string_view::npos)
+    if (is_alphanumeric || kept_marks.contains(c))
       encoded += c;
     else
       encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));

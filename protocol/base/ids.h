@@ -21,9 +21,7 @@ struct Id {
 
   constexpr Id() = default;
   constexpr explicit Id(Rep v) : value(v) {}
-  // Not defaulted: clang 14 without optimization generates code for the defaulted operator that crashes.
-  constexpr auto operator<=>(const Id& other) const { return value <=> other.value; }
-  constexpr bool operator==(const Id& other) const { return value == other.value; }
+  constexpr auto operator<=>(const Id& other) const = default;
   constexpr Id next() const { return Id(static_cast<Rep>(value + 1)); }
 };
 

@@ -8,7 +8,7 @@ namespace quokka {
 
 std::optional<std::string> canonical_ip_address(std::string_view text) {
   if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
-  if (text.find('\0') != std::string_view::npos) return std::nullopt;
+  if (text.contains('\0')) return std::nullopt;
   std::array<char, INET6_ADDRSTRLEN> spelled{};
   if (in_addr v4{}; inet_pton(AF_INET, std::string(text).c_str(), &v4) == 1)
     return inet_ntop(AF_INET, &v4, spelled.data(), spelled.size());

@@ -40,8 +40,7 @@ std::string java_real(double value) {
 std::optional<double> parse_java_real(std::string_view text) {
   text = trimmed(text);
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
-  if (text.size() > 1 && std::string_view("fFdD").find(text.back()) != std::string_view::npos)
-    text.remove_suffix(1);
+  if (text.size() > 1 && std::string_view("fFdD").contains(text.back())) text.remove_suffix(1);
   double value = 0;
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;

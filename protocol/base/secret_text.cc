@@ -31,9 +31,8 @@ bool is_secret_key(std::string_view key) {
   for (char& each : lower) each = static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
   // The JAAS option user_<name> holds the password of that user.
   return key.starts_with("user_") ||
-         std::ranges::any_of(kSecretKeyParts, [&](std::string_view part) {
-           return lower.find(part) != std::string::npos;
-         });
+         std::ranges::any_of(kSecretKeyParts,
+                             [&](std::string_view part) { return lower.contains(part); });
 }
 
 std::string without_secret(std::string_view word) {

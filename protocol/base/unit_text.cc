@@ -13,7 +13,7 @@ namespace {
 
 // Removes the first character of `text` if it is one of `wanted`.
 bool take_one_of(std::string_view& text, std::string_view wanted) {
-  if (text.empty() || wanted.find(text.front()) == std::string_view::npos) return false;
+  if (text.empty() || !wanted.contains(text.front())) return false;
   text.remove_prefix(1);
   return true;
 }

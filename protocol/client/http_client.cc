@@ -56,7 +56,7 @@ Result<HttpOrigin> origin_of(const std::string& url) {
   if (!part(CURLUPART_USER).empty() || !part(CURLUPART_PASSWORD).empty())
     return invalid_config("the URL must not contain a user name or password");
   HttpOrigin origin{part(CURLUPART_SCHEME), part(CURLUPART_HOST), part(CURLUPART_PORT)};
-  if (origin.host.empty() || origin.host.find(',') != std::string::npos || origin.port == "0")
+  if (origin.host.empty() || origin.host.contains(',') || origin.port == "0")
     return wrong("names no host");
   return origin;
 }
@@ -268,7 +268,7 @@ Result<std::string> successful_body(Result<HttpResponse> response) {
   if (response->status == 200 || response->status == 201) return std::move(response->body);
   const std::string& reason = response->body;
   const bool is_short_text =
-      !reason.empty() && reason.size() <= kReasonBytesMax && reason.find('<') == std::string::npos;
+      !reason.empty() && reason.size() <= kReasonBytesMax && !reason.contains('<');
   return Error{ErrorCode::NETWORK_EXCEPTION, "the response has status " +
                                                  std::to_string(response->status) +
                                                  (is_short_text ? ": " + reason : "")};

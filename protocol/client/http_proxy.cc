@@ -19,7 +19,7 @@ bool matches_host_pattern(std::string_view pattern, std::string_view host) {
   if (is_open_left) pattern.remove_prefix(1);
   const bool is_open_right = pattern.ends_with('*');
   if (is_open_right) pattern.remove_suffix(1);
-  if (is_open_left && is_open_right) return host.find(pattern) != std::string_view::npos;
+  if (is_open_left && is_open_right) return host.contains(pattern);
   if (is_open_left) return host.ends_with(pattern);
   return is_open_right ? host.starts_with(pattern) : host == pattern;
 }
@@ -49,7 +49,7 @@ std::string http_proxy_for(const Properties& java_properties, const std::string&
     return given == 0 ? otherwise : given;
   };
   const auto url = [](const std::string& kind, const std::string& name, int number) {
-    const bool needs_brackets = name.find(':') != std::string::npos && !name.starts_with('[');
+    const bool needs_brackets = name.contains(':') && !name.starts_with('[');
     return kind + "://" + (needs_brackets ? "[" + name + "]" : name) + ":" + std::to_string(number);
   };
   if (bypasses_proxy(java_properties, host)) return "";

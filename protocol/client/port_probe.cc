@@ -19,7 +19,7 @@ constexpr const char* kWhereToSetIt =
 // The TLS alerts with which a server rejects a client's certificate, in OpenSSL's words.
 bool is_client_certificate_alert(const std::string& message) {
   for (const char* alert : {"alert certificate ", "alert bad certificate", "alert unknown ca"})
-    if (message.find(alert) != std::string::npos) return true;
+    if (message.contains(alert)) return true;
   return false;
 }
 

@@ -60,7 +60,7 @@ bool is_worth_retrying(const Result<HttpResponse>& response) {
   constexpr int kFinalStatuses[] = {200, 201, 400, 401, 402, 403, 404, 405, 406, 407,
                                     409, 410, 411, 412, 413, 414, 415, 501, 505};
   if (!response) return response.code() == ErrorCode::NETWORK_EXCEPTION;
-  return std::ranges::count(kFinalStatuses, response->status) == 0;
+  return !std::ranges::contains(kFinalStatuses, response->status);
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ class ProbeRun {
     if (!object) return object.error();
     const auto keys = probe_keys();
     if (!keys) return keys.error();
-    if (!*object && std::ranges::count(*keys, key) == 0) return {};
+    if (!*object && !std::ranges::contains(*keys, key)) return {};
     return defect("still has an object after its deletion");
   }
 

@@ -39,8 +39,7 @@ std::string escaped(std::string_view value) {
       continue;
     }
     const bool is_outer_blank = i < first || i > last;
-    if (is_outer_blank || std::string_view(",=+<>#;\"\\").find(value[i]) != std::string_view::npos)
-      text += '\\';
+    if (is_outer_blank || std::string_view(",=+<>#;\"\\").contains(value[i])) text += '\\';
     text += value[i];
   }
   return text;

@@ -243,7 +243,7 @@ Result<std::string> GssContext::initiate(const std::string& service, std::string
   Name target;
   Filled output;
   OM_uint32 minor = 0;
-  const bool is_principal = service.find('/') != std::string::npos;
+  const bool is_principal = service.contains('/');
   OM_uint32 major = gssapi()->import_name(
       &minor, &name, is_principal ? principal_name_type() : service_name_type(), &target);
   if (GSS_ERROR(major)) return refused(major, minor);

@@ -97,7 +97,7 @@ bool is_ip_address(std::string_view host) {
 
 std::string bare_host(std::string_view host) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  if (host.find(':') != std::string_view::npos) host = host.substr(0, host.find('%'));
+  if (host.contains(':')) host = host.substr(0, host.find('%'));
   if (host.ends_with('.')) host.remove_suffix(1);
   return std::string(host);
 }

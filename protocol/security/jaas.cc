@@ -36,8 +36,7 @@ class Tokens {
  private:
   static bool is_word(char c) {
     const auto byte = static_cast<unsigned char>(c);
-    return std::isalnum(byte) != 0 || byte >= 0x80 ||
-           std::string_view("._-$+:/@*,").find(c) != std::string_view::npos;
+    return std::isalnum(byte) != 0 || byte >= 0x80 || std::string_view("._-$+:/@*,").contains(c);
   }
 
   // The slashes of an unquoted URL do not begin a comment.

@@ -169,7 +169,7 @@ Result<std::string> path_in_java_option(std::string_view value, const Properties
   if (!expanded) return invalid_config("the path refers to a system property that is not set");
   std::string path = *expanded;
   if (!boost::istarts_with(path, "file:")) {
-    const bool is_url = path.find("://") != std::string::npos || path.starts_with("jar:");
+    const bool is_url = path.contains("://") || path.starts_with("jar:");
     if (is_url && !is_existing_file(path))
       return invalid_config(
           "only a path or a file: URL is supported. Copy the file to this machine");

@@ -278,7 +278,7 @@ TlsSettings jvm_tls_defaults(const Properties& java_properties, bool is_server) 
 
 Status check_login_module_allowed(const Properties& java_properties, std::string_view module) {
   const std::vector<std::string> modules = property_list(java_properties, kDisallowedModules);
-  if (std::ranges::find(modules, module) == modules.end()) return {};
+  if (!std::ranges::contains(modules, module)) return {};
   return invalid_config(std::string(module) + " is not allowed. Remove it from the JVM option -D" +
                         kDisallowedModules + " to use it");
 }
@@ -287,7 +287,7 @@ Status check_oauth_url_allowed(const Properties& java_properties, std::string_vi
                                std::string_view url) {
   if (!java_properties.contains(kAllowedUrls)) return {};
   const std::vector<std::string> urls = property_list(java_properties, kAllowedUrls);
-  if (std::ranges::find(urls, url) != urls.end()) return {};
+  if (std::ranges::contains(urls, url)) return {};
   return invalid_config("The URL in " + std::string(key) +
                         " is not allowed. Add it to the JVM option -D" + kAllowedUrls);
 }

@@ -69,7 +69,7 @@ Result<KerberosLogin> parse_kerberos_login(const JaasEntry& jaas, const std::str
 Result<std::unique_ptr<SaslClient>> KerberosClient::begin(const KerberosLogin& login,
                                                           const std::string& host) {
   const std::string service =
-      login.service.find('/') == std::string::npos ? login.service + "@" + host : login.service;
+      !login.service.contains('/') ? login.service + "@" + host : login.service;
   const auto failed = [&](const Error& error) {
     return Error{ErrorCode::SASL_AUTHENTICATION_FAILED,
                  "no ticket of Kerberos for the service " + service + ": " + error.message,

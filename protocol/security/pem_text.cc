@@ -17,7 +17,7 @@ constexpr size_t kPemColumns = 64;
 // The two characters \n stand for a line break in many environment variables.
 std::string pem_body_in_lines(std::string_view body) {
   // The headers of OpenSSL's traditional encrypted keys depend on their line breaks.
-  if (body.find(':') != std::string_view::npos) return std::string(trimmed(body)) + "\n";
+  if (body.contains(':')) return std::string(trimmed(body)) + "\n";
   std::string lines;
   size_t column = 0;
   for (size_t i = 0; i < body.size(); ++i) {
@@ -71,7 +71,7 @@ int give_password(char* into, int size, int /*writing*/, void* password) {
 
 }  // namespace
 
-bool is_pem(std::string_view content) { return content.find(kPemBegin) != std::string_view::npos; }
+bool is_pem(std::string_view content) { return content.contains(kPemBegin); }
 
 std::vector<Certificate> certificates_in_pem(std::string_view content) {
   const std::string text = strict_pem(content);
@@ -85,7 +85,7 @@ std::vector<Certificate> certificates_in_pem(std::string_view content) {
 }
 
 Result<PrivateKey> private_key_in_pem(std::string_view content, std::string_view password) {
-  if (content.find("PRIVATE KEY-----") == std::string_view::npos) return PrivateKey();
+  if (!content.contains("PRIVATE KEY-----")) return PrivateKey();
   load_legacy_ciphers();  // OpenSSL 1.0 encrypted PKCS8 keys with DES, which Java still reads.
   const std::string text = strict_pem(content);
   PrivateKey key(

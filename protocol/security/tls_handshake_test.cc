@@ -151,8 +151,7 @@ class TlsHandshake : public testing::Test {
     issue("named", spec);
     const std::string result =
         connect(settings({"named"}, {"root"}), settings({}, {"root"}), host, zookeeper_address);
-    EXPECT_TRUE(result.ends_with(" -") || result.find("another name") != std::string::npos)
-        << result;
+    EXPECT_TRUE(result.ends_with(" -") || result.contains("another name")) << result;
     return result.ends_with(" -");
   }
 

@@ -54,8 +54,7 @@ bool is_disabled_in_java(std::string_view name) {
   if (!name.starts_with("TLS_") && !name.starts_with("SSL_")) return false;
   constexpr std::string_view kMarks[] = {"_RC4_",  "DES",    "_anon_", "_NULL_",
                                          "_ECDH_", "_KRB5_", "_DSS_",  "_SCSV"};
-  return std::ranges::any_of(
-      kMarks, [&](std::string_view mark) { return name.find(mark) != std::string_view::npos; });
+  return std::ranges::any_of(kMarks, [&](std::string_view mark) { return name.contains(mark); });
 }
 
 Result<TlsOffer> offer_of_suites(const std::vector<std::string>& names) {

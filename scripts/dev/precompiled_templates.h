@@ -23,7 +23,7 @@ namespace quokka::precompiled {
 
 template <class T>
 T& any_value() {
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 template <class T>
@@ -78,6 +78,7 @@ void use_vector() {
   values.assign(fixed.begin(), fixed.end());
   (void)std::find(fixed.begin(), fixed.end(), fixed[0]);
   (void)std::ranges::find(fixed, values.at(0));
+  (void)std::ranges::contains(fixed, fixed.at(0));
   (void)std::ranges::count(fixed, fixed.at(0));
   std::sort(values.begin(), values.end());
   std::ranges::sort(values);

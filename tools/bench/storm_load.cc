@@ -66,7 +66,7 @@ class RequestStorm {
   // An overloaded broker may close connections. One that never responds is misconfigured.
   void on_lost(size_t index, const Error& error) {
     if (!has_response_) return run_.fail(error);
-    if (std::ranges::count(finished_, index) == 0) finished_.push_back(index);
+    if (!std::ranges::contains(finished_, index)) finished_.push_back(index);
   }
 
   LoadRun run_;

@@ -21,8 +21,7 @@ Status check_provider_classes_allowed(const Properties& configs) {
   const std::vector<std::string_view> allowed = between_commas(list->second);
   for (const std::string_view name : between_commas(names->second)) {
     const auto named = configs.find("config.providers." + std::string(name) + ".class");
-    if (named != configs.end() &&
-        std::ranges::find(allowed, trimmed(named->second)) == allowed.end())
+    if (named != configs.end() && !std::ranges::contains(allowed, trimmed(named->second)))
       return invalid_config(named->first + "=" + named->second + " is not allowed by -D" + option);
   }
   return {};

@@ -33,8 +33,8 @@ std::string take_command(std::vector<std::string>& arguments, const ToolUsage& u
   for (size_t i = 0; i < arguments.size(); ++i) {
     if (arguments[i].starts_with("-")) {
       // Skip the option's value, so that it is not mistaken for a command.
-      const bool has_value_behind = arguments[i].find('=') == std::string::npos &&
-                                    arguments[i] != "--help" && arguments[i] != "--version";
+      const bool has_value_behind =
+          !arguments[i].contains('=') && arguments[i] != "--help" && arguments[i] != "--version";
       if (has_value_behind) ++i;
       continue;
     }

@@ -148,7 +148,7 @@ class Bench {
     if (!options_.has(option)) return;
     const std::string workloads = options_.text_or("workloads", kDefaultWorkloads);
     for (const std::string_view name : between_commas(workloads))
-      if (std::ranges::find(users, workload_named(name)->kind) != users.end()) return;
+      if (std::ranges::contains(users, workload_named(name)->kind)) return;
     warn("--" + option + " has no effect on " + workloads + "; --help names its workloads");
   }
 

@@ -138,11 +138,11 @@ std::string java_number(double value) {
       std::to_chars(digits.data(), digits.data() + digits.size(), value,
                     is_plain ? std::chars_format::fixed : std::chars_format::scientific);
   std::string text(digits.data(), end.ptr);
-  if (is_plain) return text.find('.') == std::string::npos ? text + ".0" : text;
+  if (is_plain) return !text.contains('.') ? text + ".0" : text;
   // 1e+07 is written 1.0E7.
   const size_t e = text.find('e');
   const std::string mantissa = text.substr(0, e);
-  return mantissa + (mantissa.find('.') == std::string::npos ? ".0" : "") + "E" +
+  return mantissa + (!mantissa.contains('.') ? ".0" : "") + "E" +
          std::to_string(std::stoi(text.substr(e + 1)));
 }
 

@@ -47,7 +47,7 @@ class Examination {
     look_at_addresses(metadata->message);
     look_at_settings();
     look_at_topics();
-    if (std::ranges::count(reachable_, view_->controller()) > 0)
+    if (std::ranges::contains(reachable_, view_->controller()))
       for (Problem& each : find_balancer_problems(client_)) add(std::move(each));
     // Leaderships stay away from these brokers on purpose, and balancing would not change that.
     if (has_finding("broker-suspected") || has_finding("disk-hangs") ||

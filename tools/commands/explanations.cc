@@ -31,7 +31,7 @@ void add_lost_registration(BlockingClient& client, DescribeClusterRequest reques
   const auto answer = client.call<DescribeClusterResponse>(client.any_broker(), request);
   if (!answer) return;
   for (Problem& each : explanations_in(answer->message).problems)
-    if (each.kind == "registration-lost" && std::ranges::count(problems, each) == 0)
+    if (each.kind == "registration-lost" && !std::ranges::contains(problems, each))
       problems.insert(problems.begin(), std::move(each));
 }
 

@@ -456,7 +456,7 @@ class ConfigsTool {
                                            "connection_creation_rate"};
     if (type_ == "users") known.insert(known.end(), {"SCRAM-SHA-256", "SCRAM-SHA-512"});
     for (const std::string& key : keys)
-      if (std::ranges::count(known, key) == 0)
+      if (!std::ranges::contains(known, key))
         return invalid_request(
             "Only quota" + std::string(type_ == "users" ? " and SCRAM credential" : "") +
             " configs can be changed for '" + type_ + "'. Unexpected config names: " + key +

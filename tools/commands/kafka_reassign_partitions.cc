@@ -123,7 +123,7 @@ struct OngoingMove {
 
   std::vector<BrokerId> target() const {
     std::vector<BrokerId> kept = replicas;
-    std::erase_if(kept, [&](BrokerId id) { return std::ranges::count(removing, id) > 0; });
+    std::erase_if(kept, [&](BrokerId id) { return std::ranges::contains(removing, id); });
     return kept;
   }
 };
@@ -509,7 +509,7 @@ class ReassignTool {
     if (!live) return live.error();
     std::set<BrokerId> asked;
     for (const auto& [replica, directory] : replicas)
-      if (std::ranges::count(*live, replica.broker, &BrokerRack::id) > 0)
+      if (std::ranges::contains(*live, replica.broker, &BrokerRack::id))
         asked.insert(replica.broker);
     for (const BrokerId id : asked) {
       DescribeLogDirsRequest request;

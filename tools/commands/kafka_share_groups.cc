@@ -141,7 +141,7 @@ std::optional<std::string> mistake_in(const Options& options) {
 // A missing group has the same error code, so only the message tells the two apart.
 bool is_of_other_type(const Result<share_client::GroupDescription>& group) {
   return group.code() == ErrorCode::GROUP_ID_NOT_FOUND &&
-         group.error().message.find("is not a share group") != std::string::npos;
+         group.error().message.contains("is not a share group");
 }
 
 void print_error(const std::string& message) {
@@ -188,7 +188,7 @@ class ShareGroupsTool {
     if (!groups) return groups.error();
     if (const std::vector<std::string> states = states_in(options_); !states.empty())
       std::erase_if(*groups, [&](const GroupListing& group) {
-        return std::ranges::count(states, in_lower_case(group.state)) == 0;
+        return !std::ranges::contains(states, in_lower_case(group.state));
       });
     if (options_.has("state"))
       std::cout << share_group_text::listing(*groups);

@@ -324,7 +324,7 @@ Status find_hanging(const Options& options, BlockingClient& client) {
 Status check_aborted(BlockingClient& client, const TopicPartition& partition, Offset start) {
   const Result<Producers> producers = producers_of(client, {partition}, std::nullopt);
   if (!producers) return producers.error();
-  if (std::ranges::count(producers->at(partition), start, &Producer::transaction_start) == 0)
+  if (!std::ranges::contains(producers->at(partition), start, &Producer::transaction_start))
     return {};
   return invalid_request("The transaction is still open on partition " + partition.str() +
                          ". If the topic is a mirror, end the transaction in the source cluster, "

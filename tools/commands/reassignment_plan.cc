@@ -20,7 +20,7 @@ Result<std::vector<BrokerId>> replicas_in(const JsonFile& file, const boost::jso
     const Result<int64_t> id = file.integer(each, 0, INT32_MAX);
     if (!id) return id.error();
     const BrokerId broker(static_cast<int32_t>(*id));
-    if (std::ranges::count(replicas, broker) > 0)
+    if (std::ranges::contains(replicas, broker))
       return file.mistake_at(
           each, "Partition replica lists may not contain duplicate entries: " + partition.str() +
                     " contains multiple entries for " + std::to_string(broker.value));

@@ -28,8 +28,7 @@ constexpr std::pair<ErrorCode, std::string_view> kTopicExceptions[] = {
 std::string error_names(const Error& error) {
   const std::string package = "org.apache.kafka.common.errors.";
   // The protocol has no error code for a failed TLS handshake.
-  if (error.code == ErrorCode::INVALID_CONFIG &&
-      error.message.find("SSL handshake failed") != std::string::npos)
+  if (error.code == ErrorCode::INVALID_CONFIG && error.message.contains("SSL handshake failed"))
     return package + "SslAuthenticationException";
   std::string names(name(error.code));
   for (const auto& [code, exception] : kTopicExceptions)

@@ -5,9 +5,7 @@
 namespace quokka {
 namespace {
 
-bool tells(const std::string& text, const std::string& words) {
-  return text.find(words) != std::string::npos;
-}
+bool tells(const std::string& text, const std::string& words) { return text.contains(words); }
 
 GroupDescription group_with_rebalances(const std::vector<RebalanceNote>& notes) {
   GroupDescription made;

@@ -155,7 +155,7 @@ Problems QueueInspector::explain_gate(const Question& question, const Problems& 
   // one.
   const bool matters = question.is_about_everything()
                            ? context_.view().get()->topic(kShareGroupStateTopic) != nullptr
-                           : std::ranges::count(found, "group-missing", &Problem::kind) > 0;
+                           : std::ranges::contains(found, "group-missing", &Problem::kind);
   return matters ? not_offered("share groups", Severity::notice) : Problems();
 }
 

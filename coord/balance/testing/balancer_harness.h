@@ -130,9 +130,8 @@ class BalancerHarness {
     return found == brokers.end() ? BrokerReport() : *found;
   }
   bool has_note(const std::string& text) const {
-    return std::ranges::any_of(report().notes, [&](const std::string& note) {
-      return note.find(text) != std::string::npos;
-    });
+    return std::ranges::any_of(report().notes,
+                               [&](const std::string& note) { return note.contains(text); });
   }
 
   // A replica outside the ISR has `copied_bytes`.

@@ -22,7 +22,7 @@ void hang_if_asked(int fd) {
   std::error_code ignored;
   const std::string path =
       std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd), ignored);
-  if (path.find(part) == std::string::npos) return;
+  if (!path.contains(part)) return;
   const std::ofstream blocked(std::string(kFlag) + ".blocked");
   while (::access(kFlag, F_OK) == 0) ::poll(nullptr, 0, 10);
 }

@@ -36,7 +36,7 @@ std::vector<ClaimChecker::Place> ClaimChecker::chain(const Place& first, MonoTim
     const auto feed = feeds.find(places.back().topic);
     if (feed == feeds.end() || feed->second.seen_at > moment) return places;
     const Place next = place(feed->second.cluster_id, feed->second.topic);
-    if (std::ranges::count(places, next) > 0) return places;
+    if (std::ranges::contains(places, next)) return places;
     places.push_back(next);
   }
 }
@@ -142,7 +142,7 @@ void ClaimChecker::check_report(const Site& site, const links::LinkReport& link,
     newest = std::max(newest, claim.moment);
     check_complete(claim);
     check_no_extras(claim);
-    if (is_protected && std::ranges::count(chain(claim.source, claim.moment), claim.mirror) > 0)
+    if (is_protected && std::ranges::contains(chain(claim.source, claim.moment), claim.mirror))
       violated(claim, "Loop", "it is its own origin");
   }
   if (link.is_protected) check_selection(site, link, newest);
@@ -166,9 +166,9 @@ void ClaimChecker::check_selection(const Site& site, const links::LinkReport& li
     const auto matches = [&](const std::string& each) { return each == ".*" || each == bare; };
     if (std::ranges::none_of(options.topics, matches) ||
         std::ranges::any_of(options.excluded_topics, matches) ||
-        std::ranges::count(link.mirrors, topic, &links::MirrorReport::source_topic) > 0)
+        std::ranges::contains(link.mirrors, topic, &links::MirrorReport::source_topic))
       continue;
-    if (std::ranges::count(chain({source, topic}, moment), &site, &Place::site) > 0)
+    if (std::ranges::contains(chain({source, topic}, moment), &site, &Place::site))
       ++ports_.tally["checked: topics that would loop"];
     else if (source->state().feeds.contains(topic) && moment - relinked_at < kOriginsDelay)
       ++ports_.tally["tolerated: outdated origins"];

@@ -86,7 +86,7 @@ SiteWorld::SiteWorld(uint64_t seed, bool traces)
     mishaps_.push_back(static_cast<Mishap>(draw_.between(0, static_cast<int>(Mishap::cut))));
   // The imitation of Kafka drops responses that the fetch session counts as sent. A quota could
   // then hide a new high watermark, which no real broker does.
-  if (std::ranges::count(mishaps_, Mishap::throttling) > 0)
+  if (std::ranges::contains(mishaps_, Mishap::throttling))
     std::ranges::replace(mishaps_, Mishap::quota, Mishap::purge);
 }
 
@@ -213,7 +213,7 @@ void SiteWorld::change_topic(size_t index) {
   const std::array<std::string, 3> names{"events", "table", "more-events"};
   const std::string topic =
       topics.empty() || draw_.one_in(2) ? draw_.one_of(names) : draw_.one_of(topics);
-  if (std::ranges::count(topics, topic) > 0) {
+  if (std::ranges::contains(topics, topic)) {
     const bool grows = draw_.one_in(2);
     note(sites_[index], grows ? "added partitions" : "deleted topics", topic);
     if (grows) return clients_[index].add_partition(topic);

@@ -88,9 +88,9 @@ std::string RestoreChecker::unrest() const {
       return tp.str() + " has a leader that has not taken its role";
     znodes::Topic topic = cluster_.topic(tp.topic);
     for (const BrokerId id : topic.partitions[tp.partition]) {
-      if (std::ranges::count(topic.removing[tp.partition], id) > 0) continue;
+      if (std::ranges::contains(topic.removing[tp.partition], id)) continue;
       const PartitionPtr replica = replica_on(cluster_.broker(id), tp);
-      if (std::ranges::count(state.isr, id) == 0 || !replica ||
+      if (!std::ranges::contains(state.isr, id) || !replica ||
           replica->state().log_end != leader->state().log_end)
         return fmt::format("{} is not in sync on b{}", tp.str(), id.value);
     }

@@ -97,7 +97,7 @@ RestoredCluster::RestoredCluster(uint64_t seed, bool traces) : agenda(seed) {
   const bool has_heartbeats = agenda.draw.one_in(8);  // They are expensive.
   for (int id = 1; id <= shape.brokers; ++id) {
     const auto on_event = [this, id](const std::string& event) {
-      if (event.find("different topic ids") != std::string::npos) conflicts_.emplace(id);
+      if (event.contains("different topic ids")) conflicts_.emplace(id);
       note(event);
     };
     BrokerMachine::Surroundings around{agenda,

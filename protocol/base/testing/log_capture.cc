@@ -29,7 +29,7 @@ std::vector<std::string> LogCapture::drain() {
 bool LogCapture::contains(std::string_view text) const {
   MutexLock lock(mutex_);
   return std::any_of(lines_.begin(), lines_.end(),
-                     [&](const std::string& line) { return line.find(text) != std::string::npos; });
+                     [&](const std::string& line) { return line.contains(text); });
 }
 
 }  // namespace quokka

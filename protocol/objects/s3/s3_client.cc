@@ -127,7 +127,7 @@ S3Client::Attempt S3Client::interpret(const S3Request& request, PooledResponse r
     return {S3Response{std::move(response), std::move(root), ""}};
   }
   const std::string code = error_code_of(response.status, error);
-  if (std::ranges::count(request.expected_errors, code) > 0)
+  if (std::ranges::contains(request.expected_errors, code))
     return {S3Response{std::move(response), {}, code}};
   const Error failure = s3_error_of(response, error, {keys.session_token, keys.secret_access_key});
   const bool are_keys_stale =

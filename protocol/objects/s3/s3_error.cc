@@ -22,7 +22,7 @@ constexpr std::string_view kFullStoreCodes[] = {
     "InsufficientCapacity", "QuotaExceeded", "XMinioAdminBucketQuotaExceeded", "XMinioStorageFull"};
 
 bool means_full_store(int status, std::string_view code) {
-  return status == 507 || std::ranges::count(kFullStoreCodes, code) > 0;
+  return status == 507 || std::ranges::contains(kFullStoreCodes, code);
 }
 
 constexpr std::pair<std::string_view, std::string_view> kRemedies[] = {
@@ -84,14 +84,14 @@ std::string request_ids(const PooledResponse& response, const XmlElement& error)
 }  // namespace
 
 bool is_s3_throttling(int status, std::string_view code) {
-  return status == 429 || status == 503 || std::ranges::count(kThrottlingCodes, code) > 0;
+  return status == 429 || status == 503 || std::ranges::contains(kThrottlingCodes, code);
 }
 
 bool is_transient_s3_error(int status, std::string_view code) {
   if (means_full_store(status, code)) return false;
   return status == 408 || is_s3_throttling(status, code) || (status >= 500 && status != 501) ||
-         std::ranges::count(kTransientCodes, code) > 0 ||
-         std::ranges::count(kDamagedBodyCodes, code) > 0;
+         std::ranges::contains(kTransientCodes, code) ||
+         std::ranges::contains(kDamagedBodyCodes, code);
 }
 
 Error s3_error_of(const PooledResponse& response, const XmlElement& error,

@@ -81,8 +81,7 @@ Status load_profile(SettingSources& from) {
 Result<std::string> endpoint_in(const NamedValue& setting) {
   std::string url = setting.value;
   while (url.ends_with('/')) url.pop_back();
-  if (url.find('@') != std::string::npos)
-    return setting.must("not contain a user name or password");
+  if (url.contains('@')) return setting.must("not contain a user name or password");
   if (url.find_first_of("?#") != std::string::npos || !check_http_url(url) ||
       authority_in(url).empty())
     return setting.must("be a URL such as https://host or http://host:port");
@@ -234,8 +233,7 @@ Result<CredentialSource> choose_credentials(const SettingSources& from, const st
 // Returns the bucket.
 Result<std::string> parse_store_url(const NamedValue& url, S3Settings& settings) {
   constexpr std::string_view scheme = "s3://";
-  if (url.value.find('@') != std::string::npos)
-    return url.must("not contain a user name or password");
+  if (url.value.contains('@')) return url.must("not contain a user name or password");
   settings.url = url.value;
   while (settings.url.ends_with('/')) settings.url.pop_back();
   const std::string path =

@@ -37,9 +37,7 @@ class UploadProbeTest : public ::testing::Test {
   }
 
   std::string respond(const std::string& request) const {
-    const auto has = [&](const std::string& text) {
-      return request.find(text) != std::string::npos;
-    };
+    const auto has = [&](const std::string& text) { return request.contains(text); };
     if (!denied.empty() && has(denied))
       return reply(403, "Error", xml_leaf("Code", "AccessDenied"));
     const std::string absent = reply(404, "Error", xml_leaf("Code", "NoSuchKey"));
@@ -132,9 +130,8 @@ TEST_F(UploadProbeTest, RequestsEncryptionOnlyWhereAnObjectIsCreated) {
   EXPECT_THAT(probe(), StartsWith("PUT"));
   EXPECT_TRUE(store->put_if("a", bytes_of("1"), "").value());
   for (const std::string& request : server.requests()) {
-    const bool creates = !request.starts_with("GET") &&
-                         request.find("?delete=") == std::string::npos &&
-                         request.find("uploadId=") == std::string::npos;
+    const bool creates = !request.starts_with("GET") && !request.contains("?delete=") &&
+                         !request.contains("uploadId=");
     EXPECT_EQ(header_in(request, "x-amz-server-side-encryption"), creates ? "AES256" : "")
         << request;
   }

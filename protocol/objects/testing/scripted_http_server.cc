@@ -103,7 +103,7 @@ void ScriptedHttpServer::serve(int client) {
     if (!is_whole_request(request)) continue;
     const std::string response = response_to(std::exchange(request, ""));
     ::send(client, response.data(), response.size(), MSG_NOSIGNAL);
-    if (response.find("Connection: close") != std::string::npos) return;
+    if (response.contains("Connection: close")) return;
   }
 }
 

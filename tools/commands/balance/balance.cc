@@ -101,7 +101,7 @@ void warn_of_low_min_isr(const BalanceCommand& command, BlockingClient& client) 
   if (command.action != BalanceAction::replication_factor || command.replication_factor < 3) return;
   for (const std::string_view name : {kTransactionStateTopic, kShareGroupStateTopic}) {
     const std::string topic(name);
-    if (std::ranges::count(command.topic_patterns, topic) == 0) continue;
+    if (!std::ranges::contains(command.topic_patterns, topic)) continue;
     Result<ConfigValues> configs = own_configs(client, ConfigOwner::of(topic));
     if (!configs || (*configs)["min.insync.replicas"] != "1") continue;
     warn(fmt::format(

@@ -103,11 +103,11 @@ Status run_command(const LinkInvocation& invocation, const LinkCommand& command,
   // A deletion reports only the mirrors that it has failed over itself.
   if (command.action == links::LinkAction::remove) last->selected_topics = first->selected_topics;
   for (const std::string& warning : first->warnings)
-    if (std::ranges::count(last->warnings, warning) == 0) last->warnings.push_back(warning);
+    if (!std::ranges::contains(last->warnings, warning)) last->warnings.push_back(warning);
   if (invocation.prints_json) std::cout << json_of(*last) << "\n";
   std::ostream& notes = invocation.prints_json ? std::cerr : std::cout;
   for (const std::string& warning : last->warnings)
-    if (std::ranges::count(first->warnings, warning) == 0) warn(warning);
+    if (!std::ranges::contains(first->warnings, warning)) warn(warning);
   if (invocation.waits && command.action == links::LinkAction::create && !last->links.empty() &&
       last->links.front().mirrors.empty())
     return invalid_request("Link " + command.name +

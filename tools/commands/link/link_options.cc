@@ -83,7 +83,7 @@ std::vector<LinkOption> own_options() {
 }
 
 bool has_word(std::string_view words, const std::string& word) {
-  return (" " + std::string(words) + " ").find(" " + word + " ") != std::string::npos;
+  return (" " + std::string(words) + " ").contains(" " + word + " ");
 }
 
 Status read_switch(const Options& options, const char* option, std::optional<bool>& value) {

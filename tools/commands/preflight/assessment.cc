@@ -65,7 +65,7 @@ Assessment assess(const Facts& facts, const Intent& intent) {
     problems.push_back(warning("not-checked", gap.subject, gap.cause, gap.advice));
   put_in_order(problems);
 
-  if (std::ranges::count(problems, Severity::error, &Problem::severity) > 0)
+  if (std::ranges::contains(problems, Severity::error, &Problem::severity))
     result.verdict = Verdict::blocked;
   else if (!gaps.empty())
     result.verdict = Verdict::incomplete;

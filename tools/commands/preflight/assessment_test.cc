@@ -103,7 +103,7 @@ class PreflightTest : public testing::Test {
     std::string words;
     for (const Step& step : assessed().steps) {
       for (const auto& [part, word] : kWords) {
-        if (step.command.find(part) == std::string::npos) continue;
+        if (!step.command.contains(part)) continue;
         words +=
             (words.empty() ? "" : ", ") + std::string(word) + (step.brokers.empty() ? "" : " ");
         for (const BrokerId id : step.brokers) words += std::to_string(id.value);

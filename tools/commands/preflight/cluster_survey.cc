@@ -285,7 +285,7 @@ class ClusterSurvey {
   }
 
   void read_restore() {
-    if (std::ranges::count(cluster_.brokers, BrokerKind::quokka, &BrokerFacts::kind) == 0) return;
+    if (!std::ranges::contains(cluster_.brokers, BrokerKind::quokka, &BrokerFacts::kind)) return;
     Result<Explanations> report = ask_why(client_, {});
     if (report && !report->are_told)
       report = Error{ErrorCode::BROKER_NOT_AVAILABLE,
@@ -293,7 +293,7 @@ class ClusterSurvey {
     if (!report)
       return add_gap("cluster", "A restore of ZooKeeper", report.error(), kDescribeCluster);
     cluster_.has_unconfirmed_restore =
-        std::ranges::count(report->problems, "restore-unconfirmed", &Problem::kind) > 0;
+        std::ranges::contains(report->problems, "restore-unconfirmed", &Problem::kind);
   }
 
   void read_balancer() {

@@ -102,7 +102,7 @@ bool is_form_of(std::string_view name, std::string_view key) {
 
 bool lists(std::string_view list, std::string_view word) {
   const std::vector<std::string_view> words = between_commas(list);
-  return std::ranges::find(words, word) != words.end();
+  return std::ranges::contains(words, word);
 }
 
 void check_config_for_quokka(const std::string& name, std::string_view value, bool is_dynamic,
@@ -217,7 +217,7 @@ void check_configs_for_kafka(const Properties& configs, KafkaRelease target,
     if (value.empty()) continue;
     const bool is_provider = name.starts_with("config.providers.") && name.ends_with(".class");
     for (const NewerConfig& newer : kNewerConfigs) {
-      if (target >= newer.since || value.find(newer.value_part) == std::string_view::npos) continue;
+      if (target >= newer.since || !value.contains(newer.value_part)) continue;
       if (newer.key.empty() ? !is_provider : !is_form_of(name, newer.key)) continue;
       // The value is not shown, because a URL may contain a password.
       const std::string feature =

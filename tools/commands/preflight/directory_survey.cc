@@ -42,7 +42,7 @@ void require_access(const std::string& path, int wanted, const Account& user,
   if (user.uid == ::geteuid()) {
     is_allowed = ::faccessat(AT_FDCWD, path.c_str(), wanted, AT_EACCESS) == 0 || errno == ENOENT;
   } else if (user.uid != 0 && ::stat(path.c_str(), &status) == 0) {
-    const bool is_in_group = std::ranges::count(user.groups, status.st_gid) > 0;
+    const bool is_in_group = std::ranges::contains(user.groups, status.st_gid);
     const int shift = status.st_uid == user.uid ? 6 : is_in_group ? 3 : 0;
     is_allowed = (static_cast<int>(status.st_mode >> shift) & wanted) == wanted;
   }

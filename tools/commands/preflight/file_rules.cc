@@ -81,7 +81,7 @@ void check_strays(const DirectoryFacts& directory, const Route& route, Problems&
 void check_file_in_cluster(const FileFacts& file, const ClusterFacts& cluster, const Route& route,
                            Problems& problems) {
   if (file.broker_id && !cluster.view->is_live(*file.broker_id) &&
-      std::ranges::find(route.down, *file.broker_id) == route.down.end())
+      !std::ranges::contains(route.down, *file.broker_id))
     problems.push_back(warning("unknown-broker", file.path,
                                fmt::format("The file is for {}, which is not part of this cluster.",
                                            subject_of(*file.broker_id)),
@@ -130,7 +130,7 @@ bool needs_new_owner(const DirectoryFacts& directory, const Intent& intent) {
 void check_file(const Facts& facts, const Intent& intent, const Route& route, Problems& problems) {
   const FileFacts& file = *facts.file;
   for (const FileProblem& each : file.problems) {
-    const bool names_key = each.message.find(each.key) != std::string::npos;
+    const bool names_key = each.message.contains(each.key);
     const std::string cause = names_key ? each.message : each.key + ": " + each.message;
     if (!intent.is_back)
       problems.push_back(each.severity == Severity::error ? error("config", file.path, cause)

@@ -43,7 +43,7 @@ Result<std::shared_ptr<ObjectStore>> open_target(const Options& options, TieredC
   if (!configs) return configs.error();
   std::string& url = (*configs)[kStoreUrlKey];
   url = options.text_or("target-url", has_own_file && !url.empty() ? url : *reported);
-  if (url.empty() || url.find("${") != std::string::npos)
+  if (url.empty() || url.contains("${"))
     return invalid_config("The brokers do not report the URL of their store. Pass --target-url");
   return open_object_store(*configs);
 }

@@ -147,7 +147,7 @@ std::optional<std::string> remote_mistake(RemoteCommand command, const Options& 
       return "--superseded must be a name that quokka remote verify shows.";
   }
   for (const std::string& config : options.texts("topic-config"))
-    if (config.find('=') == std::string::npos) return "--topic-config must be key=value.";
+    if (!config.contains('=')) return "--topic-config must be key=value.";
   const int64_t factor = options.number("replication-factor").value_or(1);
   if (factor < 1 || factor > INT16_MAX) return "--replication-factor must be from 1 to 32767.";
   if (options.number("timeout").value_or(0) < 0) return "--timeout must not be negative.";

@@ -80,7 +80,7 @@ Result<std::vector<CatalogTopic>> read_catalog(ObjectStore& store,
     }
   }
   for (const std::string& name : selection.names) {
-    if (std::ranges::count(topics, name, &CatalogTopic::name) > 0) continue;
+    if (std::ranges::contains(topics, name, &CatalogTopic::name)) continue;
     return Error{
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
         fmt::format("{} has no topic {}{}. quokka remote list shows all its topics", store.url(),

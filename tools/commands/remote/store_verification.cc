@@ -188,7 +188,7 @@ class PartitionCheck {
     }
     if (object.end <= now.start) return false;
     return (!now.pages.empty() && object.base < now.pages.back().name.end) ||
-           std::ranges::count(now.segments, object, &RemoteSegment::name) > 0;
+           std::ranges::contains(now.segments, object, &RemoteSegment::name);
   }
 
   void note(const RemoteName& object, const std::string& text, Remedy remedy = Remedy::repair) {

@@ -289,8 +289,8 @@ class Restore {
     Status status = cluster_.create_topic(definition, validate_only);
     // Until the controller has noticed a take-over, its error names the former owner.
     if (status.code() == ErrorCode::INVALID_CONFIG &&
-        status.error().message.find(kForeignStore + (needs_take_over() ? owner_.marker.cluster_id
-                                                                       : "")) != std::string::npos)
+        status.error().message.contains(kForeignStore +
+                                        (needs_take_over() ? owner_.marker.cluster_id : "")))
       return Error{kClusterHasNoStore, "the controller has not accepted the store yet"};
     if (status.code() == kClusterHasOtherStore)
       return invalid_config(status.error().message + " " + kTargetAdvice);

@@ -61,9 +61,9 @@ Result<StrayTarget> describe_stray_target(BlockingClient& client, const TopicPar
     for (const auto& config : result.configs) configs[config.name] = config.value.value_or("");
   }
   StrayTarget target{partition};
-  target.is_compacted = configs["cleanup.policy"].find("compact") != std::string_view::npos;
+  target.is_compacted = configs["cleanup.policy"].contains("compact");
   target.has_log_append_time = configs["message.timestamp.type"] == "LogAppendTime";
-  if (configs["cleanup.policy"].find("delete") != std::string_view::npos) {
+  if (configs["cleanup.policy"].contains("delete")) {
     target.retention_ms = number_in(configs["retention.ms"]).value_or(-1);
     target.retention_bytes = number_in(configs["retention.bytes"]).value_or(-1);
   }
