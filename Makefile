@@ -28,7 +28,7 @@
 ##   install-test          `make install` and both packages
 ##   short-install-test    only `make install`, with any VARIANT
 ##   bare-install-test     the archive and both images on a bare Debian and glibc 2.34; needs root
-##   arm64-test            the unit tests and the archive for arm64, under qemu-user
+##   arm64-test            the unit tests and the archive for arm64, under qemu-user; needs micromamba
 ##   mixed-test            clusters with Apache Kafka; needs Maven
 ##   short-mixed-test      a few of those, with any VARIANT
 ##   queue-test            the clients and tools of Kafka 4
@@ -74,7 +74,6 @@ DEFINES := -I. -DBOOST_ASIO_NO_DEPRECATED -DSPDLOG_COMPILED_LIB -DSPDLOG_FMT_EXT
 LANGUAGE_FLAGS := -std=c++23 -pthread
 FLAGS :=
 LINK_FLAGS := -Wl,--build-id
-# clang 19's -Wshadow reports each capture of a structured binding under its own name.
 WARNINGS := -Wall -Wextra -Wconversion $(if $(filter shipped guards,$(VARIANT)),-Wshadow)
 ifeq ($(WERROR),1)
   # A new warning of another clang version must not fail a user's check.sh.
@@ -99,8 +98,8 @@ else ifneq ($(filter release shipped guards,$(VARIANT)),)
   # `guards` is an optimized build with the switches of protocol/base/guard.h.
   CXX := g++
   DEFINES += $(if $(filter guards,$(VARIANT)),-DQUOKKA_GUARD_SWITCHES)
-  # These warnings have false positives: in std::variant with g++ 14, and in std::string with g++ 12
-  # and precompiled headers. The asan variant detects real overflows.
+  # These warnings have false positives in std::variant and std::string, which differ with each
+  # release of g++. The asan variant detects real overflows.
   FLAGS += -O2 -g1 -Wno-maybe-uninitialized -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread
   # g++ mistakes the included sources of a batch for headers.
   FLAGS += -Wno-subobject-linkage
@@ -156,7 +155,7 @@ ifdef CROSS
 include scripts/package/cross.mk
 endif
 # Both compilers use the standard library of this g++. By itself, clang finds only a GCC below /usr.
-GXX ?= $(if $(findstring clang,$(CXX)),g++,$(CXX))
+GXX ?= $(if $(findstring clang,$(CXX)),g++,$(or $(CXX),g++))
 GXX_VERSION := $(shell $(GXX) -dumpfullversion 2> /dev/null)
 GXX_VERSION_MIN ?= 16
 GCC_OF_CLANG := --gcc-install-dir=$(realpath $(dir $(shell $(GXX) -print-libgcc-file-name 2> /dev/null)))
@@ -224,7 +223,7 @@ INTEGRATION_PROGRAMS := $(patsubst %,$(OUT)/%/integration-tests,$(INTEGRATION_FO
 FUZZ_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(FUZZERS))
 BENCH_PROGRAMS := $(patsubst %.cc,$(OUT)/%,$(BENCHES))
 
-.PHONY: help arm64-test bare-install-test upgrade-test runbook-test s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test transaction-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
+.PHONY: help check-compiler arm64-test bare-install-test upgrade-test runbook-test s3-test print-clang short-install-test always shipped training-programs clang-tidy-all compile_commands.json mixed-program short-mixed-test all unit-programs unit-test integration-programs integration-test install-test mixed-test scale-test run-scale-test queue-test transaction-test real-stores-test faults simulation simulation-program compare-simulations broken-guards check tidy format batches asan tsan thread-safety fuzz fuzz-programs bench bench-programs install deb tar clean
 # The built-in rules would be tried on every header.
 .SUFFIXES:
 .DELETE_ON_ERROR:
@@ -260,9 +259,6 @@ WITH_HUGE_PAGES := GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 $(OUT)/precompiled_test.%: PRECOMPILED_FLAGS := $(TEST_CXXFLAGS)
 $(OUT)/cold/precompiled.%: PRECOMPILED_FLAGS := $(COLD_OPTIMIZATION)
 $(OUT)/%.h.gch: scripts/dev/$$(notdir $$*).h $(OUT)/compile-flags
-	$(if $(CXX),,$(error VARIANT=$(VARIANT) needs clang 22 or newer, which scripts/check.sh installs))
-	$(if $(shell [ 0$(firstword $(subst ., ,$(GXX_VERSION))) -ge $(GXX_VERSION_MIN) ] || echo older), \
-	  $(error the build needs GCC $(GXX_VERSION_MIN) or newer, but $(GXX) is $(or $(GXX_VERSION),missing). See docs/guides/install.md))
 	@mkdir -p $(@D)
 	@echo "c++   $<"
 	@$(COMPILER) $(PRECOMPILED_FLAGS) $(if $(filter $(@:.h.gch=.o),$(INLINE_CODE) $(TEST_INLINE_CODE)),-fpch-codegen) \
@@ -338,6 +334,12 @@ $(OUT)/$(1):
 	@printf '%s\n' '$$(subst ','\'',$$($(1)))' > $$@
 endef
 $(foreach name,compile-flags link-flags,$(eval $(call flags_rule,$(name))))
+# A wrong compiler stops the build before it changes the flags, which would rebuild everything.
+$(OUT)/compile-flags $(OUT)/link-flags: | check-compiler
+check-compiler:
+	@$(if $(CXX),,$(error VARIANT=$(VARIANT) needs clang 22 or newer, which scripts/check.sh installs))
+	@$(if $(shell [ 0$(firstword $(subst ., ,$(GXX_VERSION))) -ge $(GXX_VERSION_MIN) ] || echo older), \
+	  $(error the build needs GCC $(GXX_VERSION_MIN) or newer, but $(GXX) is $(or $(GXX_VERSION),missing). See docs/guides/install.md))
 
 # In a batch, the constants of one source here shadow the parameters of the next.
 $(OUT)/integration-tests/faults/%.o: private FLAGS += -Wno-shadow
@@ -481,7 +483,8 @@ PREVIOUS_RELEASE := dafb6e1c
 PREVIOUS_BIN ?= build/$(PREVIOUS_RELEASE)/build/debug
 build/$(PREVIOUS_RELEASE)/build/debug/quokka-broker:
 	@git archive --prefix=$(PREVIOUS_RELEASE)/ $(PREVIOUS_RELEASE) | tar -x -C build
-	+@$(MAKE) --no-print-directory -C build/$(PREVIOUS_RELEASE) VARIANT=debug WERROR=0 all
+	+@$(MAKE) --no-print-directory -C build/$(PREVIOUS_RELEASE) VARIANT=debug WERROR=0 \
+	  CLANGXX='$(CLANGXX) $(GCC_OF_CLANG)' all
 upgrade-test: $(OUT)/integration-tests/situations/integration-tests all $(PREVIOUS_BIN)/quokka-broker
 	@QUOKKA_PREVIOUS_BIN=$(abspath $(PREVIOUS_BIN)) GTEST_FILTER='RollingUpgrade.*' scripts/dev/run_tests.py --by-suite $<
 runbook-test: $(OUT)/integration-tests/tiering/integration-tests all
@@ -579,8 +582,10 @@ install: all
 	install -d "$(BIN)" "$(SHARED)/scripts" "$(SHARED)/config"
 	install -m 755 $(PROGRAMS) "$(BIN)"
 ifneq ($(RUNTIME_FOLDER),)
-	install -D -m 644 --strip --strip-program=$(BINUTILS_PREFIX)strip "$$($(GXX) -print-file-name=libstdc++.so.6)" \
+	install -D -m 644 --strip --strip-program=$(BINUTILS_PREFIX)strip "$$($(GXX) -print-file-name=libstdc++.so)" \
 	  "$(DESTDIR)$(PREFIX)/$(RUNTIME_FOLDER)/libstdc++.so.6"
+	@# This fails if the copy is older than the programs need.
+	$(QUOKKA_EMULATOR) "$(BIN)/quokka-tools" --names > /dev/null
 endif
 	install -m 755 $(USER_SCRIPTS) "$(SHARED)/scripts"
 	@# Existing configuration files are kept, because the user may have edited them.

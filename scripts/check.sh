@@ -16,7 +16,8 @@
 #                   packages     the shipped build with g++ and a profile, and its packages
 #                   bare-systems the archive and both images on a bare Debian and on glibc 2.34;
 #                                needs root, and micromamba or conda
-#                   arm64        cross-compiles; the unit tests and the archive under qemu-user
+#                   arm64        cross-compiles; the unit tests and the archive under qemu-user;
+#                                needs micromamba or conda
 #                   simulation   more seeds with the shipped build, compared with clang's runs
 #                   quick-start  the default build from nothing, without ccache, for its duration
 #                   batch        compiles each source alone (BATCH=1) in build/unbatched
@@ -71,6 +72,7 @@ has_tests=$((all || !(has_extras || long)))
 has_extra() { is_among "$1" "${extras[@]}"; }
 
 if ((install)); then
+  provide python_needs
   provide compiler_needs quick_compiler_needs
   provide library_needs run_needs test_needs
   if ((has_tests)); then unpack_prometheus; fi

@@ -65,9 +65,11 @@ build_jobs() {
 # The first set of packages that apt offers is installed. A name that ends with '?' is optional.
 # A need without packages is only checked.
 compiler_needs() {
-  echo "g++ 16 or newer, which scripts/package/install-gcc.sh installs on Debian 12|has_gcc|
+  echo "g++ 16 or newer: see docs/guides/install.md#compiler|has_gcc|
 make|has_program make|make"
 }
+
+python_needs() { echo "python3 3.15 or newer: see docs/internals/testing.md|has_python|"; }
 
 system_compiler_needs() { echo "Debian's g++|has_file /usr/bin/g++|g++"; }
 
@@ -123,7 +125,6 @@ kadmin.local|has_file /usr/sbin/kadmin.local|krb5-admin-server
 kinit|has_program kinit|krb5-user
 the GSSAPI plugin of Cyrus SASL|has_sasl_gssapi|libsasl2-modules-gssapi-mit
 openssl|has_program openssl|openssl
-Python 3.15 or newer, as python3|has_python|
 git|has_program git|git
 ChromeDriver, for the tests of the dashboard?|has_program chromedriver|chromium-driver
 ccache?|has_program ccache|ccache
@@ -172,7 +173,7 @@ mkfs.ext4|has_program mkfs.ext4 /usr/sbin/mkfs.ext4|e2fsprogs"
 }
 
 client_needs() {
-  echo "javac 25 or newer|has_jdk|openjdk-25-jdk-headless
+  echo "javac 25 or newer: see docs/internals/testing.md|has_jdk|
 Python's venv|has_venv|python3-venv"
 }
 
@@ -291,7 +292,7 @@ unpack_prometheus() {
   rm -rf "$work"
 }
 
-# Installs one version of a program that Debian does not have. A relative folder is one of build/.
+# Installs one version of a program that Debian does not have. A relative path is below build/.
 install_from_conda_forge() {  # folder, package, version, further packages...
   local target=$1 installer output
   [[ $target == /* ]] || target=$PWD/build/$1
@@ -301,8 +302,8 @@ install_from_conda_forge() {  # folder, package, version, further packages...
     return 1
   fi
   rm -rf "$target"
-  if ! output=$(timeout 10m "$installer" create -q -y -p "$target" --override-channels \
-    -c conda-forge "$2==$3" "${@:4}" 2>&1); then
+  if ! output=$(timeout --foreground 10m "$installer" create -q -y -p "$target" \
+    --override-channels -c conda-forge "$2==$3" "${@:4}" 2>&1); then
     rm -rf "$target"
     echo "$PROGRAM: $2 cannot be installed: $(tail -n 3 <<< "$output")" >&2
     return 1

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # USAGE: quickstart.sh [OPTION VALUE ...]
 #
-# Takes a bare machine to a running cluster. Where there is apt, it installs missing packages (as
-# root or with sudo), and elsewhere it names them. It builds Quokka unless it is already built or
-# installed, and starts three ZooKeeper servers and three brokers. Then it produces 100 records and
-# consumes them. It is safe to run again.
+# Takes a machine with GCC 16 to a running cluster. Where there is apt, it installs missing packages
+# (as root or with sudo), and elsewhere it names them. It builds Quokka unless it is already built
+# or installed, and starts three ZooKeeper servers and three brokers. Then it produces 100 records
+# and consumes them. It is safe to run again.
 #
 # The options are those of cluster-start.sh, such as --broker-port P and --zookeeper-port P.
 set -euo pipefail
