@@ -187,7 +187,7 @@ rm "$work/clone"/build/quokka-0.install-test-linux-*.tar.gz
 mv "$work/clone"/build/quokka-0.install-test-linux-*.symbols.tgz "$work/symbols.tgz"
 unpacked=$work/quokka-0.install-test
 of_machine=$(ldd "$unpacked"/bin/quokka-{broker,tools} | sed -nE 's/.* => ([^ ]+).*/\1/p' |
-  grep -vF "$unpacked/" | xargs -n 1 basename | sort -u | xargs)
+  grep -vF -e "$unpacked/" -e /libdl.so.2 | xargs -n 1 basename | sort -u | xargs)
 [ "$of_machine" = "libc.so.6 libgcc_s.so.1 libm.so.6" ] ||
   fail "the archive needs other libraries of this machine than glibc and libgcc_s: $of_machine"
 first_use "$unpacked" 1
