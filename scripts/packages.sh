@@ -147,7 +147,10 @@ linter_needs() {
 ShellCheck|has_program shellcheck|shellcheck"
 }
 
-kafka_needs() { echo "Maven, for Apache Kafka's jars|has_program mvn|maven"; }
+kafka_needs() {
+  echo "Maven, for Apache Kafka's jars|has_program mvn|maven
+Java at /usr/bin/java, for Kafka 2|has_file /usr/bin/java|default-jre-headless"
+}
 
 packaging_needs() {
   echo "dpkg-shlibdeps|has_program dpkg-shlibdeps|dpkg-dev

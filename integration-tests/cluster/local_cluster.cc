@@ -308,8 +308,10 @@ void LocalCluster::write_broker_properties(int id) {
 std::vector<std::string> LocalCluster::broker_command(int id) const {
   const std::string properties = properties_file(id);
   if (!runs_kafka(id)) return joined(brokers_.at(id).place.enter, {broker_program(), properties});
+  // lay-out-kafka.sh links an older Java into the trees that need one.
+  const std::string own_java = options_.kafka_tree + "/java";
   return joined(brokers_.at(id).place.enter,
-                {"java", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + options_.kafka_tree + "/config/log4j.properties",
+                {std::filesystem::exists(own_java) ? own_java : "java", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + options_.kafka_tree + "/config/log4j.properties",
                  "-cp", options_.kafka_tree + "/libs/*", "kafka.Kafka", properties});
 }
 
