@@ -96,7 +96,7 @@ void TierScheduler::start_transfers() {
          !copy_quota_.is_exhausted(context_.loop.now())) {
     const auto next = std::ranges::find(transfer_queue_, false, &Slot::is_running);
     if (next == transfer_queue_.end()) return;
-    const SlotPtr slot = *next;
+    const SlotPtr slot = std::move(*next);
     transfer_queue_.erase(next);
     copy_quota_.spend(std::exchange(slot->queued_bytes, std::nullopt).value_or(0));
     slot->is_running = true;

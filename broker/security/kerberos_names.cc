@@ -157,7 +157,7 @@ Result<std::string> KerberosNames::short_name(const std::string& principal,
   for (const Rule& rule : rules_) {
     const Result<std::optional<std::string>> applied = apply(rule, parts);
     if (!applied) return nameless(applied.error().message);
-    std::optional<std::string> name = *applied;
+    const std::optional<std::string>& name = *applied;
     if (!name) continue;
     // Later rules are not tried, because a name that looks like another principal must not slip
     // through.
