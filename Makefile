@@ -334,7 +334,7 @@ $(OUT)/$(1):
 	@printf '%s\n' '$$(subst ','\'',$$($(1)))' > $$@
 endef
 $(foreach name,compile-flags link-flags,$(eval $(call flags_rule,$(name))))
-# A wrong compiler stops the build before it changes the flags, which would rebuild everything.
+# The compiler is checked before the flags are rewritten, because new flags rebuild everything.
 $(OUT)/compile-flags $(OUT)/link-flags: | check-compiler
 check-compiler:
 	@$(if $(CXX),,$(error VARIANT=$(VARIANT) needs clang 22 or newer, which scripts/check.sh installs))
@@ -582,10 +582,10 @@ install: all
 	install -d "$(BIN)" "$(SHARED)/scripts" "$(SHARED)/config"
 	install -m 755 $(PROGRAMS) "$(BIN)"
 ifneq ($(RUNTIME_FOLDER),)
-	install -D -m 644 --strip --strip-program=$(BINUTILS_PREFIX)strip "$$($(GXX) -print-file-name=libstdc++.so)" \
-	  "$(DESTDIR)$(PREFIX)/$(RUNTIME_FOLDER)/libstdc++.so.6"
-	@# This fails if the copy is older than the programs need.
-	$(QUOKKA_EMULATOR) "$(BIN)/quokka-tools" --names > /dev/null
+	scripts/package/copy-libstdcxx.sh '$(GXX)' "$(DESTDIR)$(PREFIX)/$(RUNTIME_FOLDER)"
+	@# This fails if the copy is older than a program needs.
+	for program in quokka-broker quokka-tools; do LD_LIBRARY_PATH="$(DESTDIR)$(PREFIX)/$(RUNTIME_FOLDER)" \
+	  $(QUOKKA_EMULATOR) "$(BIN)/$$program" --version > /dev/null || exit 1; done
 endif
 	install -m 755 $(USER_SCRIPTS) "$(SHARED)/scripts"
 	@# Existing configuration files are kept, because the user may have edited them.

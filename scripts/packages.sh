@@ -143,19 +143,20 @@ linter_needs() {
   for tool in clang-format clang-tidy; do
     echo "$tool-22|has_program $tool-22|$tool-22"
   done
-  echo "Python's venv|has_venv|python3-venv
+  echo "Python's venv|has_venv|
 ShellCheck|has_program shellcheck|shellcheck"
 }
 
 kafka_needs() {
   echo "Maven, for Apache Kafka's jars|has_program mvn|maven
-Java at /usr/bin/java, for Kafka 2|has_file /usr/bin/java|default-jre-headless"
+Java 17, for Kafka 2|has_file /usr/lib/jvm/java-17-*/bin/java|openjdk-17-jre-headless"
 }
 
 packaging_needs() {
   echo "dpkg-shlibdeps|has_program dpkg-shlibdeps|dpkg-dev
 Maven, for Apache ZooKeeper's jars|has_program mvn|maven
-unzip|has_program unzip|unzip"
+unzip|has_program unzip|unzip
+patchelf|has_program patchelf|patchelf"
 }
 
 bare_system_needs() {
@@ -177,7 +178,7 @@ mkfs.ext4|has_program mkfs.ext4 /usr/sbin/mkfs.ext4|e2fsprogs"
 
 client_needs() {
   echo "javac 25 or newer: see docs/internals/testing.md|has_jdk|
-Python's venv|has_venv|python3-venv"
+Python's venv|has_venv|"
 }
 
 unmet_needs() {  # tables...

@@ -13,8 +13,8 @@ lay_out() {  # directory, version
   mkdir -p "$1/config"
   tree=$(cd "$1" && pwd)
   cp "$here/log4j.properties" "$tree/config/"
-  # The SASL client of Kafka 2 fails on Java 24 and later. Debian 12's Java is version 17.
-  if [[ $2 == 2.* ]]; then ln -sfn /usr/bin/java "$tree/java"; fi
+  # The SASL client of Kafka 2 fails on Java 25.
+  if [[ $2 == 2.* ]]; then ln -sfn "$(printf '%s\n' /usr/lib/jvm/java-17-*/bin/java | sed -n 1p)" "$tree/java"; fi
   if [ -e "$tree/libs/kafka-tools-$2.jar" ]; then return; fi
   for program in java mvn; do
     command -v $program > /dev/null || { echo "there is no $program (Debian: default-jre-headless maven)"; exit 3; }

@@ -28,7 +28,7 @@ install_gcc_from_conda_forge $prefix "${machine/x86_64/64}" 16.2.0
 install -D -m 644 -t $prefix/runtime $prefix/lib/{libstdc++.so.6,libgcc_s.so.1}
 echo $prefix/runtime > /etc/ld.so.conf.d/00-gcc-16.conf
 /sbin/ldconfig
-# The wrapper comes last, because a later run takes it for a complete installation.
+# The wrapper comes last, because a later run treats it as proof of a complete installation.
 cat > $wrapper << END
 #!/bin/sh
 exec $prefix/bin/$machine-conda-linux-gnu-g++ --sysroot=/ \\

@@ -44,7 +44,7 @@ sed -E -e 1d -e 's/^Description=.*/& %i/' -e 's/server\.properties/%i.properties
 # only in a tree that has DEBIAN/.
 mkdir "$work/debian" "$tree/DEBIAN"
 printf 'Source: quokka\n\nPackage: quokka\nArchitecture: any\n' > "$work/debian/control"
-# -l makes it check Debian's libgcc_s, also if the machine loads that of a newer compiler.
+# With -l, dpkg-shlibdeps checks Debian's libgcc_s even if the machine loads a newer one.
 libraries=$(cd "$work" &&
   dpkg-shlibdeps -O -l"/lib/$(uname -m)-linux-gnu" tree/usr/bin/quokka-{broker,tools} |
   sed 's/^shlibs:Depends=//')
