@@ -190,7 +190,6 @@ HOT := $(HOT_FOLDERS:%=%/%) $(addprefix broker/handlers/,dispatch.cc fetch.cc fe
 BATCH ?= $(if $(filter integration-tests/%,$(1)),24,80)
 empty :=
 space := $(empty) $(empty)
-comma := ,
 # A batch is one word: a.cc|b.cc|c.cc.
 batches_in_order = $(if $(1),$(subst $(space),|,$(wordlist 1,$(BATCH),$(1))) \
   $(call batches_in_order,$(wordlist 2,$(words $(1)),$(wordlist $(BATCH),$(words $(1)),$(1)))))
@@ -384,8 +383,10 @@ $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o \
   $(call objects,$(filter tools/% protocol/%,$(HOT_SOURCES))) $(INLINE_CODE) $(call archives,tools coord protocol)
 	$(LINK) $(LIBS)
 # A server rarely has the libstdc++ of the compiler, so `make install` puts a copy into this folder.
-RUNTIME_FOLDER := $(if $(filter shipped,$(VARIANT)),lib/quokka)
-$(PROGRAMS): private LINK_FLAGS += $(if $(RUNTIME_FOLDER),-Wl$(comma)-rpath$(comma)'$$ORIGIN/../$(RUNTIME_FOLDER)')
+ifeq ($(VARIANT),shipped)
+RUNTIME_FOLDER := lib/quokka
+$(PROGRAMS): private LINK_FLAGS += -Wl,-rpath,'$$ORIGIN/../$(RUNTIME_FOLDER)'
+endif
 # The programs of `make tar` load the libraries in the archive. OpenSSL is linked statically and not
 # exported, so that the machine's Kerberos library and libcurl can load their own version.
 PORTABLE_PROGRAMS := $(PROGRAMS:$(OUT)/%=$(OUT)/portable/%)

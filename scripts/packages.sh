@@ -314,12 +314,10 @@ install_from_conda_forge() {  # folder, package, version, further packages...
   fi
 }
 
-install_gcc_from_conda_forge() {  # folder, conda's name of the architecture, version
-  local target=$1
-  [[ $target == /* ]] || target=$PWD/build/$1
-  install_from_conda_forge "$target" "gxx_impl_linux-$2" "$3" || return
+install_gcc_from_conda_forge() {  # absolute path, conda's name of the architecture, version
+  install_from_conda_forge "$1" "gxx_impl_linux-$2" "$3" || return
   # This file would make every program look for its libraries in the compiler's directory.
-  rm -f "$target"/lib/gcc/*/*/specs
+  rm -f "$1"/lib/gcc/*/*/specs
 }
 
 # Installs the S3 server of integration-tests/tiering/ and the benchmarks.

@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 . scripts/packages.sh
 provide arm64_needs
-install_gcc_from_conda_forge arm64-gcc aarch64 15.2.0
+install_gcc_from_conda_forge "$PWD/build/arm64-gcc" aarch64 15.2.0
 # The programs need the libstdc++ of their compiler when they run under qemu-user.
 replace_libstdcxx() {
   cp --remove-destination build/arm64-gcc/lib/gcc/*/*/libstdc++.so.6 \
