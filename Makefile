@@ -383,8 +383,8 @@ $(OUT)/quokka-tools $(OUT)/portable/quokka-tools: $(OUT)/tools/main.o \
   $(call objects,$(filter tools/% protocol/%,$(HOT_SOURCES))) $(INLINE_CODE) $(call archives,tools coord protocol)
 	$(LINK) $(LIBS)
 # A server rarely has the libstdc++ of the compiler, so `make install` puts a copy into this folder.
-ifeq ($(VARIANT),shipped)
 RUNTIME_FOLDER := lib/quokka
+ifeq ($(VARIANT),shipped)
 $(PROGRAMS): private LINK_FLAGS += -Wl,-rpath,'$$ORIGIN/../$(RUNTIME_FOLDER)'
 endif
 # The programs of `make tar` load the libraries in the archive. OpenSSL is linked statically and not
@@ -574,6 +574,7 @@ fuzz-programs: $(FUZZ_PROGRAMS)
 USER_SCRIPTS = $(filter-out scripts/check.sh scripts/quickstart.sh scripts/packages.sh,$(wildcard scripts/*.sh))
 KAFKA_SCRIPTS = $(filter scripts/kafka-% scripts/zookeeper-% scripts/connect-% scripts/trogdor.sh,$(USER_SCRIPTS))
 BIN := $(DESTDIR)$(PREFIX)/bin
+RUNTIME := $(DESTDIR)$(PREFIX)/$(RUNTIME_FOLDER)
 SHARED := $(DESTDIR)$(PREFIX)/share/quokka
 MAN := $(DESTDIR)$(PREFIX)/share/man/man1
 MANUAL := $(DESTDIR)$(PREFIX)/share/doc/quokka
@@ -581,13 +582,13 @@ COMPLETIONS := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 # It installs the programs of VARIANT. For production, use `make install VARIANT=shipped`.
 install: all
 	install -d "$(BIN)" "$(SHARED)/scripts" "$(SHARED)/config"
-	install -m 755 $(PROGRAMS) "$(BIN)"
-ifneq ($(RUNTIME_FOLDER),)
-	scripts/package/copy-libstdcxx.sh '$(GXX)' "$(DESTDIR)$(PREFIX)/$(RUNTIME_FOLDER)"
+ifeq ($(VARIANT),shipped)
+	scripts/package/copy-libstdcxx.sh '$(GXX)' "$(RUNTIME)"
 	@# This fails if the copy is older than a program needs.
-	for program in quokka-broker quokka-tools; do LD_LIBRARY_PATH="$(DESTDIR)$(PREFIX)/$(RUNTIME_FOLDER)" \
-	  $(QUOKKA_EMULATOR) "$(BIN)/$$program" --version > /dev/null || exit 1; done
+	for program in $(PROGRAMS); do LD_LIBRARY_PATH="$(RUNTIME)$${LD_LIBRARY_PATH:+:$$LD_LIBRARY_PATH}" \
+	  $(QUOKKA_EMULATOR) $$program --version > /dev/null || exit 1; done
 endif
+	install -m 755 $(PROGRAMS) "$(BIN)"
 	install -m 755 $(USER_SCRIPTS) "$(SHARED)/scripts"
 	@# Existing configuration files are kept, because the user may have edited them.
 	for file in config/*; do [ -e "$(SHARED)/$$file" ] || install -m 644 "$$file" "$(SHARED)/config" || exit 1; done

@@ -143,7 +143,7 @@ linter_needs() {
   for tool in clang-format clang-tidy; do
     echo "$tool-22|has_program $tool-22|$tool-22"
   done
-  echo "Python's venv|has_venv|
+  echo "Python's venv module: see docs/internals/testing.md|has_venv|
 ShellCheck|has_program shellcheck|shellcheck"
 }
 
@@ -178,7 +178,7 @@ mkfs.ext4|has_program mkfs.ext4 /usr/sbin/mkfs.ext4|e2fsprogs"
 
 client_needs() {
   echo "javac 25 or newer: see docs/internals/testing.md|has_jdk|
-Python's venv|has_venv|"
+Python's venv module: see docs/internals/testing.md|has_venv|"
 }
 
 unmet_needs() {  # tables...

@@ -192,7 +192,8 @@ of_machine=$(ldd "$unpacked"/bin/quokka-{broker,tools} | sed -nE 's/.* => ([^ ]+
   fail "the archive needs other libraries of this machine than glibc and libgcc_s: $of_machine"
 first_use "$unpacked" 1
 check_hardening "$unpacked"
-if readelf --dynamic "$unpacked"/libs/* | grep -E 'R(UN)?PATH'; then
+dynamic_sections=$(readelf --dynamic "$unpacked"/libs/*)
+if grep -E 'R(UN)?PATH' <<< "$dynamic_sections"; then
   fail "a library of the archive has a search path of its own"
 fi
 check_crash "$unpacked" tar -xzf "$work/symbols.tgz" -C "$work"
