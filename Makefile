@@ -237,11 +237,11 @@ print-clang:
 help:
 	@sed -n 's/^## \{0,1\}//p' Makefile
 
-# The headers that most sources include are precompiled for the tests, for the rest, and in the
-# release build for the cold code, because clang rejects a header of another optimization level.
+# The headers that most sources include are precompiled for the tests, for the code with less
+# optimization, and for the rest, because the compilers reject a header of another optimization level.
 # g++ finds x.h.gch when x.h is included, and clang takes the name of the precompiled file.
 PRECOMPILED := $(OUT)/precompiled.h.gch
-COLD_PRECOMPILED := $(OUT)/$(if $(filter release,$(VARIANT)),cold/)precompiled.h.gch
+COLD_PRECOMPILED := $(OUT)/$(if $(filter release shipped,$(VARIANT)),cold/)precompiled.h.gch
 TEST_PRECOMPILED := $(OUT)/precompiled_test.h.gch
 include_precompiled = $(if $(findstring clang,$(CXX)),-include-pch $(1),-include $(1:.gch=))
 export CCACHE_SLOPPINESS := pch_defines,time_macros
@@ -285,7 +285,9 @@ $(OUT)/%.broker.gch: scripts/dev/precompiled_broker.h $(OUT)/%.h.gch
 	@$(COMPILER) $(PRECOMPILED_FLAGS) -include-pch $(OUT)/$*.h.gch -MD -MP -MT $@ -MF $(@:.gch=.d) -x c++-header $< -o $@
 	@$(COMPILER) $(PRECOMPILED_FLAGS) -E -x c++-header $< | cat - $(OUT)/$*.h.gch.sum | sha256sum > $@.sum
 endif
-first_layer_for = $(if $(filter %_test.cc,$(1)),$(TEST_PRECOMPILED),$(if $(filter $(HOT) $(MAINS) $(BENCHES),$(1)),$(PRECOMPILED),$(COLD_PRECOMPILED)))
+NOT_COLD := $(HOT) $(MAINS) $(BENCHES) \
+  $(if $(filter shipped,$(VARIANT)),$(filter-out $(FAKES) integration-tests/%,$(LIBRARY_SOURCES)))
+first_layer_for = $(if $(filter %_test.cc,$(1)),$(TEST_PRECOMPILED),$(if $(filter $(NOT_COLD),$(1)),$(PRECOMPILED),$(COLD_PRECOMPILED)))
 precompiled_for = $(patsubst %.h.gch,%.$(if $(filter $(BROKER_LAYER:=/),$(dir $(1))),broker,h).gch,$(call first_layer_for,$(1)))
 # compile,sources,precompiled header,flags
 define compile
@@ -302,11 +304,9 @@ $(call object_of,$(1)): $(call sources_in,$(1)) $(call precompiled_for,$(call so
 endef
 $(foreach batch,$(BATCHES),$(if $(findstring |,$(batch)),$(eval $(call batch_rule,$(batch)))))
 
-ifeq ($(VARIANT),release)
-$(call objects,$(filter-out $(HOT),$(LIBRARY_SOURCES))): OPTIMIZATION := $(COLD_OPTIMIZATION)
-else ifeq ($(VARIANT),shipped)
-$(call objects,$(filter-out $(HOT),$(FAKES) $(filter integration-tests/%,$(filter-out $(FAKES),$(LIBRARY_SOURCES))))): \
-  OPTIMIZATION := $(COLD_OPTIMIZATION) -Wno-unused-result
+ifneq ($(filter release shipped,$(VARIANT)),)
+$(call objects,$(filter-out $(NOT_COLD),$(LIBRARY_SOURCES))): \
+  OPTIMIZATION := $(COLD_OPTIMIZATION) $(if $(filter shipped,$(VARIANT)),-Wno-unused-result)
 endif
 
 # libFuzzer's coverage slows the build and the tests, so only the code that is fuzzed has it.
