@@ -447,7 +447,11 @@ integration-test: integration-programs
 	@$(WITH_ZOOKEEPER) scripts/dev/run_tests.py -j $(TEST_JOBS) --by-suite $(filter-out $(MIXED_TEST),$(INTEGRATION_PROGRAMS))
 mixed-program: all $(MIXED_TEST)
 # The long form starts the brokers of the shipped build, whatever the variant of the test program is.
-RUN_MIXED_TEST = QUOKKA_BIN="$${QUOKKA_BIN:-$(CURDIR)/$(if $(filter shipped,$^),build/shipped,$(OUT))}" \
+# Kafka runs on Java 17, which is the reference for Quokka's TLS and tools. On Java 25, Kafka 3.9
+# behaves differently in details, and the SASL client of Kafka 2 fails.
+JAVA_17_BIN = $(dir $(or $(firstword $(wildcard /usr/lib/jvm/java-17-*/bin/java)), \
+  $(error the tests with Kafka need Java 17: apt-get install openjdk-17-jdk-headless)))
+RUN_MIXED_TEST = PATH="$(JAVA_17_BIN):$$PATH" QUOKKA_BIN="$${QUOKKA_BIN:-$(CURDIR)/$(if $(filter shipped,$^),build/shipped,$(OUT))}" \
   QUOKKA_KAFKA_TREE=$(CURDIR)/build/kafka-tree QUOKKA_RUNS=$(RUNS) scripts/dev/run_tests.py $(MIXED_TEST)
 # The tests of take-overs and links also need these releases.
 LAY_OUT_KAFKA := integration-tests/mixed/lay-out-kafka.sh build/kafka-tree 2.8.2 2.5.1 4.4.0

@@ -149,7 +149,7 @@ ShellCheck|has_program shellcheck|shellcheck"
 
 kafka_needs() {
   echo "Maven, for Apache Kafka's jars|has_program mvn|maven
-Java 17, for Kafka 2|has_file /usr/lib/jvm/java-17-*/bin/java|openjdk-17-jre-headless"
+JDK 17, for Apache Kafka|has_file /usr/lib/jvm/java-17-*/bin/javac|openjdk-17-jdk-headless"
 }
 
 packaging_needs() {

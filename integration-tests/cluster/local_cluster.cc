@@ -308,10 +308,8 @@ void LocalCluster::write_broker_properties(int id) {
 std::vector<std::string> LocalCluster::broker_command(int id) const {
   const std::string properties = properties_file(id);
   if (!runs_kafka(id)) return joined(brokers_.at(id).place.enter, {broker_program(), properties});
-  // Kafka 2 needs Java 17, so lay-out-kafka.sh puts a symlink to it into that Kafka installation.
-  const std::string own_java = options_.kafka_tree + "/java";
   return joined(brokers_.at(id).place.enter,
-                {std::filesystem::exists(own_java) ? own_java : "java", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + options_.kafka_tree + "/config/log4j.properties",
+                {"java", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:" + options_.kafka_tree + "/config/log4j.properties",
                  "-cp", options_.kafka_tree + "/libs/*", "kafka.Kafka", properties});
 }
 

@@ -2,7 +2,7 @@
 # usage: lay-out-kafka.sh DIR [VERSION]...
 #
 # Puts the jars of Apache Kafka's broker below DIR/libs and its log settings into DIR/config, with Java and Maven (Debian: default-jre-headless maven).
-# DIR gets Kafka 3.9. Each further VERSION, such as 2.8.2, goes into DIR-VERSION. Kafka 2 also gets `java`, a symlink to Java 17.
+# DIR gets Kafka 3.9. Each further VERSION, such as 2.8.2, goes into DIR-VERSION.
 # Exit status 3 and one line that says why: they cannot be had here.
 set -euo pipefail
 [ $# -ge 1 ] || { echo "usage: $0 DIR [VERSION]..." >&2; exit 2; }
@@ -13,12 +13,6 @@ lay_out() {  # directory, version
   mkdir -p "$1/config"
   tree=$(cd "$1" && pwd)
   cp "$here/log4j.properties" "$tree/config/"
-  # The SASL client of Kafka 2 fails on Java 25.
-  if [[ $2 == 2.* ]]; then
-    local java_17=(/usr/lib/jvm/java-17-*/bin/java)
-    [ -x "${java_17[0]}" ] || { echo "Kafka $2 needs Java 17 (Debian: openjdk-17-jre-headless)"; exit 3; }
-    ln -sfn "${java_17[0]}" "$tree/java"
-  fi
   if [ -e "$tree/libs/kafka-tools-$2.jar" ]; then return; fi
   for program in java mvn; do
     command -v $program > /dev/null || { echo "there is no $program (Debian: default-jre-headless maven)"; exit 3; }
