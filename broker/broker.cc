@@ -169,10 +169,12 @@ struct Broker::Parts final : public CallSource {
   ThreadPool validation_threads{usable_cores(), SIZE_MAX, "validate"};
   ThreadPool metadata_threads{usable_cores(), SIZE_MAX, "metadata"};
   ThreadPool expansion_threads{usable_cores(), SIZE_MAX, "expand"};
+  ThreadPool conversion_threads{usable_cores(), SIZE_MAX, "convert"};
   // Nice values have no effect on a cgroup's CPU quota, so a storm must leave a part of it to the loops.
   ThreadPool handshake_threads{std::max(1, usable_cores() / 2), SIZE_MAX, "handshake"};
   LowPriorityPool handshake_pool{handshake_threads, LowPriorityPool::kSlightly};
   LowPriorityPool validation_pool{validation_threads, LowPriorityPool::kSlightly}, metadata_pool{metadata_threads}, expansion_pool{expansion_threads};
+  LowPriorityPool conversion_pool{conversion_threads};
   const Result<std::unique_ptr<RemoteThreads>> remote = RemoteThreads::open(config);  // an error fails the start
   ConnectionLimitUpdater connection_limits{pool};
   EventLoops loops;
@@ -275,7 +277,7 @@ NodePorts Broker::Parts::node_ports() {
     made.control_plane = &with_login(*control_plane_streams, coordination, peers);
   }
   made.control_pool = &control_thread;
-  made.heavy_work = {&validation_pool, &metadata_pool, &expansion_pool};
+  made.heavy_work = {&validation_pool, &metadata_pool, &expansion_pool, &conversion_pool};
   made.request_memory_bytes = config.queued_max_request_bytes > 0 ? config.queued_max_request_bytes : usable_memory_bytes() / 8;
   made.open_source_streams = [this](Loop& loop, const Properties& client) { return source_streams.open(dynamic_cast<EventLoop&>(loop), client); };
   if (remote && *remote) made.remote.emplace((*remote)->ports());
@@ -504,6 +506,7 @@ void Broker::Parts::stop() {
   read_threads.stop();
   validation_threads.stop();
   expansion_threads.stop();
+  conversion_threads.stop();
   metadata_threads.stop();
   handshake_threads.stop();
   if (*remote) (*remote)->stop();

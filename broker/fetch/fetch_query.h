@@ -113,10 +113,9 @@ class FetchRequester {
   // The fetch now holds state for this many partitions, which with a session can be far more than
   // the request names. Returning false ends the fetch without another call.
   virtual bool reserve_memory(size_t partitions) = 0;
-  // May replace the records with a format that the client understands, or return the error for the
-  // partition. The converted size counts against the limits.
-  virtual ErrorCode convert(const FetchWish& /*wish*/, const Partition& /*partition*/,
-                            SourceRecords& /*records*/) {
+  // Returns the error for a partition whose records the client cannot read. It may also drop
+  // records that are of no use to the client, so that the fetch waits for others.
+  virtual ErrorCode check_format(const Partition& /*partition*/, SourceRecords& /*records*/) {
     return ErrorCode::NONE;
   }
 

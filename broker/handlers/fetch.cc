@@ -9,12 +9,14 @@
 // follower asked for what lies beyond its log sends the consumer to the leader (NOT_LEADER_OR_FOLLOWER) instead of having it begin anew, since an older
 // client takes it for the leader that it was.
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <memory>
 #include <tuple>
 #include <vector>
 
 #include "broker/config/configuration.h"
+#include "broker/fetch/down_conversion.h"
 #include "broker/fetch/fetch_reader.h"
 #include "broker/fetch/read_replica.h"
 #include "broker/handlers/fetch_memory.h"
@@ -25,12 +27,12 @@
 #include "broker/replica/current_leaders.h"
 #include "broker/replica/idle_fetch_factor.h"
 #include "broker/replica/replica_table.h"
+#include "broker/request/heavy_work.h"
 #include "broker/request/scratch_pool.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/timer_grid.h"
 #include "protocol/messages/fetch.h"
-#include "protocol/records/conversion.h"
 
 namespace quokka {
 
@@ -45,6 +47,7 @@ struct Parts {
   ClientQuotas& quotas;
   Traffic& traffic;
   ScratchPool& scratches;
+  const HeavyWork& heavy;
   const Access access;
 };
 
@@ -85,14 +88,6 @@ bool is_failed_fetch(ErrorCode error) {
   return std::ranges::find(kExpected, error) == std::end(kExpected);
 }
 
-uint64_t count_records(Bytes batches) {
-  uint64_t records = 0;
-  BatchCursor cursor(batches);
-  while (const std::optional<BatchView> batch = cursor.next())
-    if (batch->is_v2()) records += static_cast<uint64_t>(std::max(0, batch->records_count()));
-  return records;
-}
-
 class FetchCall final : public FetchRequester, public std::enable_shared_from_this<FetchCall> {
  public:
   FetchCall(const Parts& parts, CallPtr call, Decoded<FetchRequest> decoded)
@@ -105,7 +100,7 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
     return replica_.value >= 0 ? is_follower_ : request().is_inspection || parts_.access.allows_topic(topic);
   }
   bool reserve_memory(size_t partitions) override;
-  ErrorCode convert(const FetchWish& wish, const Partition& partition, SourceRecords& records) override;
+  ErrorCode check_format(const Partition& partition, SourceRecords& records) override;
   void on_fetched(const FetchResult& result) override;
   void on_failed(ErrorCode error) override;
 
@@ -114,6 +109,8 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
   int64_t keep_to_quota(int64_t bytes_max);
   void charge_quota(const FetchResult& result);
   void refuse(ErrorCode error);
+  void on_converted(uint64_t records, Duration offloaded);
+  void respond(const FetchResult& result);
   FetchSessions::Request session_request();
   FetchQuery query();
   std::weak_ptr<PendingFetch> read(std::optional<std::vector<FetchWish>> unread);
@@ -129,6 +126,9 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
   bool is_follower_ = false;  // it sends a replica id and has ClusterAction
   Isolation isolation_ = Isolation::read_uncommitted;
   std::shared_ptr<FetchMemory> memory_;  // nullptr if it is not used
+  int64_t bytes_max_ = 0;                // of the response's records
+  std::unique_ptr<DownConversion> conversion_;
+  std::atomic<bool> is_abandoned_{false};  // The connection has closed, so a waiting conversion is skipped.
   // What the answer borrows.
   std::vector<std::vector<PartitionAnswer::AbortedTransaction>> aborted_;
 };
@@ -222,6 +222,7 @@ FetchQuery FetchCall::query() {
   const int64_t broker_max = replica_.value >= 0 ? INT32_MAX : config.fetch_max_bytes;
   terms.bytes_max = std::min<int64_t>(version_ >= 3 ? from.max_bytes : INT32_MAX, broker_max);
   if (replica_.value < 0 && !from.is_inspection && parts_.quotas.any()) terms.bytes_max = keep_to_quota(terms.bytes_max);
+  bytes_max_ = terms.bytes_max;
   terms.bytes_min = std::min<int64_t>(from.min_bytes, terms.bytes_max);
   terms.guarantees_progress = version_ >= 3;
   terms.into_memory = version_ < kFirstOfMagic2;
@@ -272,7 +273,8 @@ void FetchCall::run(std::optional<std::vector<FetchWish>> unread) {
   std::weak_ptr<PendingFetch> pending = read(std::move(unread));
   if (!call_) return;
   // A peer that has only closed its own side still gets the records that are there, and so does a follower that has sent its next request.
-  call_->on_departure([pending = std::move(pending)](Departure departure) {
+  call_->on_departure([pending = std::move(pending), weak = weak_from_this()](Departure departure) {
+    if (const auto self = weak.lock(); self && departure == Departure::closed) self->is_abandoned_ = true;
     const auto waiting = pending.lock();
     if (!waiting) return;
     if (departure != Departure::closed) return waiting->expire();
@@ -289,22 +291,38 @@ void FetchCall::on_failed(ErrorCode error) {
 }
 
 // What old clients cannot read.
-ErrorCode FetchCall::convert(const FetchWish& wish, const Partition& partition, SourceRecords& records) {
+ErrorCode FetchCall::check_format(const Partition& partition, SourceRecords& records) {
   if (version_ >= kFirstOfZstd) return ErrorCode::NONE;
   const LogConfigPtr config = partition.config();
   if (config->compression == CompressionCodec::ZSTD) return ErrorCode::UNSUPPORTED_COMPRESSION_TYPE;
   if (version_ >= kFirstOfMagic2) return ErrorCode::NONE;
   if (!config->down_conversion) return ErrorCode::UNSUPPORTED_VERSION;
-  if (records.bytes() == 0) return ErrorCode::NONE;
-  const Bytes batches(records.buffer.get(), static_cast<size_t>(records.bytes()));
-  ScratchPool::Loan scratch = parts_.scratches.lend();
-  std::vector<uint8_t> converted;
-  const ErrorCode error =
-      convert_down(batches, version_ <= 1 ? 0 : 1, wish.fetch_offset, parts_.scratches.limits(), *scratch, converted).code();
-  if (!converted.empty()) parts_.traffic.on_fetch_converted(count_records(batches));
-  records.copy_from(converted);
-  // What lies before a batch that cannot be converted is of use.
-  return error == ErrorCode::UNSUPPORTED_COMPRESSION_TYPE && !converted.empty() ? ErrorCode::NONE : error;
+  if (records.bytes() > 0 && !has_convertible_batch(records)) records.truncate(0);
+  return ErrorCode::NONE;
+}
+
+void FetchCall::on_fetched(const FetchResult& result) {
+  const auto has_records = [](const FetchedPartition& each) { return each.read.records.bytes() > 0; };
+  if (version_ >= kFirstOfMagic2 || std::ranges::none_of(result.partitions, has_records)) return respond(result);
+  conversion_ = std::make_unique<DownConversion>(result, version_ <= 1 ? 0 : 1, bytes_max_);
+  // The records stay in memory while they wait for the pool.
+  if (!call_->reserve_memory(decoded_.arena.bytes_used() + static_cast<size_t>(conversion_->stored_bytes()))) conversion_->keep_first_records();
+  if (parts_.heavy.conversion == nullptr) return on_converted(conversion_->run(parts_.scratches), {});
+  parts_.heavy.conversion->run([self = shared_from_this()]() mutable {
+    Loop& loop = self->loop_;
+    const MonoTime began = loop.now();
+    const uint64_t records = self->is_abandoned_ ? 0 : self->conversion_->run(self->parts_.scratches);
+    loop.post([self = std::move(self), records, took = loop.now() - began] {
+      if (!self->is_abandoned_) self->on_converted(records, took);
+    });
+  });
+}
+
+void FetchCall::on_converted(uint64_t records, Duration offloaded) {
+  if (records > 0) parts_.traffic.on_fetch_converted(records);
+  call_->on_work_done(offloaded, offloaded);
+  (void)call_->reserve_memory(decoded_.arena.bytes_used());  // The connection counts the response itself.
+  respond(conversion_->result());
 }
 
 void FetchCall::fill(const FetchWish& wish, PartitionRead& reading, PartitionAnswer& answer, std::vector<FileSlice>& slices) {
@@ -350,7 +368,7 @@ std::vector<size_t> FetchCall::answered_in_order(std::span<const FetchedPartitio
   return order;
 }
 
-void FetchCall::on_fetched(const FetchResult& result) {
+void FetchCall::respond(const FetchResult& result) {
   charge_quota(result);
   CurrentLeaders<FetchResponse::NodeEndpoint> leaders(parts_.replicas, parts_.view.get(), call_->peer().listener, version_ >= kFirstOfCurrentLeader);
   std::vector<PartitionAnswer> partitions;
@@ -468,7 +486,7 @@ void handle_fetch(Services& services, CallPtr call) {
   if (access.check_request({}) != ErrorCode::NONE) return call->close("its request is not authorized");
   fetch::Parts parts{services.get<const Configuration>().get(), services.get<ReplicaTable>(), services.get<ViewHolder>(),
                      services.get<FetchReader>(),               services.get<ClientQuotas>(), services.get<Traffic>(),
-                     services.get<ScratchPool>(),               std::move(access)};
+                     services.get<ScratchPool>(),               services.get<const HeavyWork>(), std::move(access)};
   std::make_shared<fetch::FetchCall>(std::move(parts), std::move(call), *std::move(decoded))->run(std::move(unread));
 }
 

@@ -4,6 +4,7 @@
 #include <random>
 
 #include "broker/disk/testing/holding_loop.h"
+#include "broker/fetch/down_conversion.h"
 #include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
 #include "protocol/base/testing/log_capture.h"
@@ -13,6 +14,7 @@
 #include "protocol/messages/produce.h"
 #include "protocol/messages/write_txn_markers.h"
 #include "protocol/records/batch_builder.h"
+#include "protocol/records/control_record.h"
 
 namespace quokka::record_handlers_test {
 namespace {
@@ -21,6 +23,11 @@ using TopicData = ProduceRequest::TopicProduceData;
 using PartitionData = TopicData::PartitionProduceData;
 using FetchTopic = FetchRequest::FetchTopic;
 using FetchPartition = FetchTopic::FetchPartition;
+
+struct HeldPool final : Pool {
+  void run(Task work) override { tasks.push_back(std::move(work)); }
+  std::vector<Task> tasks;
+};
 
 class RecordHandlersTest : public testing::Test {
  protected:
@@ -254,10 +261,7 @@ TEST_F(RecordHandlersTest, B26TheBatchesOfARequestAreBoundedTogether) {
 }
 
 TEST_F(RecordHandlersTest, ALargeCompressedBatchIsValidatedOffTheLoop) {
-  struct HeldPool final : Pool {
-    void run(Task work) override { tasks.push_back(std::move(work)); }
-    std::vector<Task> tasks;
-  } pool, validation;
+  HeldPool pool, validation;
   broker_->heavy_work = {.validation = &validation, .expansion = &pool};
   const auto zeros = [](size_t bytes) {
     BatchBuilder builder({.compression = {CompressionCodec::ZSTD}});
@@ -482,6 +486,92 @@ TEST_F(RecordHandlersTest, AFetchOfWhatIsNotInMemoryGoesThroughThePoolOnce) {
   CallUnderTest call(cluster_.loop, fetch_request(at_end), 12);
   handle_fetch(*broker_->services, call.take());
   EXPECT_TRUE(call.outcome().is_done());
+}
+
+// Partitions 0 and 1 have 20 small records each, which take 680 bytes as magic 1.
+class DownConversionTest : public RecordHandlersTest {
+ protected:
+  void SetUp() override {
+    RecordHandlersTest::SetUp();
+    lead({BrokerId(1)}, LeaderEpoch(0), 1);
+    BatchBuilder builder({});
+    for (int i = 0; i < 20; ++i) builder.add(1, std::nullopt, std::nullopt);
+    const std::vector<uint8_t> batch = builder.build();
+    std::vector<PartitionData> partitions(2);
+    partitions[1].index = PartitionIndex(1);
+    for (PartitionData& each : partitions) each.records.bytes = Bytes(batch);
+    ASSERT_TRUE(produce({{"orders", partitions}})->decoded);
+    broker_->heavy_work.conversion = &pool_;
+  }
+  CallUnderTest begin_fetch(int32_t bytes_max = 10'000, size_t memory_max = SIZE_MAX) {
+    const std::vector<FetchPartition> both{partition(0), partition(1)};
+    const std::vector<FetchTopic> topics{topic("orders", both)};
+    FetchRequest request = fetch_request(topics);
+    request.max_bytes = bytes_max;
+    CallUnderTest call(cluster_.loop, request, 3);
+    call.outcome().memory_max = memory_max;
+    handle_fetch(*broker_->services, call.take());
+    cluster_.loop.run_ready();
+    return call;
+  }
+  void convert() {
+    ASSERT_EQ(pool_.tasks.size(), 1u);
+    std::exchange(pool_.tasks, {}).front()();
+    cluster_.loop.run_ready();
+  }
+  static std::vector<size_t> sizes(const CallUnderTest& call) {
+    const auto answer = call.answer<FetchResponse>();
+    std::vector<size_t> all;
+    for (const auto& answered : answer->response.responses)
+      for (const auto& each : answered.partitions) all.push_back(each.records.bytes->size());
+    return all;
+  }
+
+  HeldPool pool_;
+};
+
+TEST_F(DownConversionTest, ItRunsOffTheLoop) {
+  const CallUnderTest call = begin_fetch();
+  EXPECT_FALSE(call.outcome().is_done());
+  convert();
+  EXPECT_EQ(sizes(call), (std::vector<size_t>{680, 680}));
+}
+
+TEST_F(DownConversionTest, TheConvertedSizeCountsAgainstTheLimitOfTheResponse) {
+  const CallUnderTest call = begin_fetch(700);
+  convert();
+  EXPECT_EQ(sizes(call), (std::vector<size_t>{680, 0}));
+}
+
+TEST_F(DownConversionTest, WithoutMemoryForAllRecordsTheClientStillMakesProgress) {
+  const CallUnderTest call = begin_fetch(10'000, 0);
+  convert();
+  EXPECT_EQ(sizes(call), (std::vector<size_t>{680, 0}));
+}
+
+TEST_F(DownConversionTest, ItIsSkippedIfTheConnectionHasClosed) {
+  CallUnderTest call = begin_fetch();
+  call.outcome().departs(Departure::closed);
+  convert();
+  EXPECT_FALSE(call.outcome().body);
+  EXPECT_TRUE(call.is_released());
+}
+
+TEST(DownConversion, AMarkerOrATornBatchAloneDoesNotEndTheWaitOfAFetch) {
+  const auto is_convertible = [](Bytes bytes) {
+    SourceRecords records;
+    records.copy_from(bytes);
+    return has_convertible_batch(records);
+  };
+  BatchBuilder builder({});
+  builder.add(1, bytes_of("key"), bytes_of("value"));
+  const std::vector<uint8_t> batch = builder.build();
+  std::vector<uint8_t> stored = write_end_transaction_marker(ProducerId(1), ProducerEpoch(0), {}, 1);
+  EXPECT_FALSE(is_convertible(stored));
+  stored.insert(stored.end(), batch.begin(), batch.end());
+  EXPECT_TRUE(is_convertible(stored));
+  stored.pop_back();
+  EXPECT_FALSE(is_convertible(stored));
 }
 
 TEST_F(RecordHandlersTest, AnOldClientGetsTheSameConvertedRecordsFromAColdDisk) {

@@ -14,6 +14,8 @@ struct HeavyWork {
   Pool* metadata = nullptr;
   // It validates small batches that decompress to a large size, and is set if `validation` is.
   Pool* expansion = nullptr;
+  // It converts records for old consumers. Without it, that work stays on the loop.
+  Pool* conversion = nullptr;
 };
 
 }  // namespace quokka
