@@ -61,6 +61,26 @@ bool waits_for_coordinator(ApiKey key) {
   }
 }
 
+// These read a lot of state outside of their turn. The handler of OffsetFetch decides for itself.
+bool is_listing(ApiKey key) {
+  switch (key) {
+    case ApiKey::LIST_GROUPS:
+    case ApiKey::DESCRIBE_GROUPS:
+    case ApiKey::CONSUMER_GROUP_DESCRIBE:
+    case ApiKey::SHARE_GROUP_DESCRIBE:
+    case ApiKey::DESCRIBE_SHARE_GROUP_OFFSETS:
+    case ApiKey::LIST_TRANSACTIONS:
+    case ApiKey::DESCRIBE_TRANSACTIONS:
+    case ApiKey::DESCRIBE_LOG_DIRS:
+    case ApiKey::DESCRIBE_CONFIGS:
+    case ApiKey::LIST_CONFIG_RESOURCES:
+    case ApiKey::DESCRIBE_CLIENT_QUOTAS:
+    case ApiKey::DESCRIBE_USER_SCRAM_CREDENTIALS:
+    case ApiKey::LIST_PARTITION_REASSIGNMENTS: return true;
+    default: return false;
+  }
+}
+
 bool deletes_data(ApiKey api) {
   return api == ApiKey::DELETE_TOPICS || api == ApiKey::DELETE_RECORDS || api == ApiKey::DELETE_GROUPS || api == ApiKey::OFFSET_DELETE ||
          api == ApiKey::DELETE_SHARE_GROUP_OFFSETS;
@@ -116,6 +136,12 @@ void Dispatch::handle_unless_closed(const HandledApi& api, CallPtr call) {
 }
 
 void Dispatch::handle(const HandledApi& api, CallPtr call) {
+  if (!is_listing(api.key)) return run(api, std::move(call));
+  Call& listing = *call;
+  listing.run_as_listing([this, &api, call = std::move(call)]() mutable { run(api, std::move(call)); });
+}
+
+void Dispatch::run(const HandledApi& api, CallPtr call) {
   if (quotas_.any()) return handle_with_quotas(api, std::move(call));
   api.handle(services_, std::move(call));
 }

@@ -18,6 +18,7 @@ class Dispatch final : public CallHandler {
  private:
   void handle_unless_closed(const HandledApi& api, CallPtr call);
   void handle(const HandledApi& api, CallPtr call);
+  void run(const HandledApi& api, CallPtr call);
   void handle_with_quotas(const HandledApi& api, CallPtr call);
 
   Services& services_;

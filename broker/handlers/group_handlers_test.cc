@@ -1,6 +1,7 @@
 // The handlers of groups and committed offsets: over a real partition in memory, a controller and an in-memory ZooKeeper.
 #include <gtest/gtest.h>
 
+#include "broker/handlers/dispatch.h"
 #include "broker/handlers/testing/broker_for_test.h"
 #include "coord/topics/topic_writer.h"
 #include "protocol/base/testing/log_capture.h"
@@ -703,6 +704,34 @@ TEST_F(GroupHandlersTest, WhatIsNotServedOfTheConsumerProtocolIsRefusedWithAReas
   EXPECT_EQ(beat(join, 1)->response.error_code, ErrorCode::INVALID_REQUEST);
   join.subscribed_topic_regex = "";
   EXPECT_EQ(beat(join, 1)->response.error_code, ErrorCode::NONE);
+}
+
+TEST_F(GroupHandlersTest, ToolsWaitForEachOthersListingsButAConsumerDoesNot) {
+  start({{"offsets.topic.replication.factor", "1"}, {"offsets.topic.num.partitions", "1"}});
+  make_topic("t");
+  lead_offsets();
+  Dispatch dispatch(*broker_->services);
+  const auto is_listing = [&](const auto& request, int16_t version) {
+    CallUnderTest call(loop(), request, version);
+    dispatch.on_call(call.take());
+    loop().run_ready();
+    EXPECT_TRUE(call.outcome().body);
+    return call.outcome().is_listing;
+  };
+  EXPECT_TRUE(is_listing(ListGroupsRequest(), 0));
+  EXPECT_FALSE(is_listing(HeartbeatRequest(), 0));
+
+  OffsetFetchRequest fetch;
+  fetch.group_id = "g";
+  fetch.topics = std::nullopt;
+  EXPECT_TRUE(is_listing(fetch, 5));
+  for (const int32_t count : {256, 257}) {
+    std::vector<PartitionIndex> indexes;
+    for (int32_t i = 0; i < count; ++i) indexes.emplace_back(i);
+    std::vector<FetchTopic> topics{{"t", indexes}};
+    fetch.topics = Array(topics);
+    EXPECT_EQ(is_listing(fetch, 5), count == 257);
+  }
 }
 
 TEST_F(GroupHandlersTest, TheConsumerProtocolIsOfferedWhileEveryBrokerHasIt) {

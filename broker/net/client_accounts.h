@@ -24,7 +24,7 @@ class ClientAccounts {
 
   // The loop time that all connections of one client have used in the current interval.
   struct Account {
-    int64_t waiting = 0;  // connections that wait for a turn, or to begin their TLS handshake
+    int64_t waiting = 0;  // connections that wait for a turn, a TLS handshake or a listing
     std::array<Duration, kWorkClasses> used{};
     std::string_view admin_api;
   };

@@ -50,6 +50,23 @@ void ConnectionTurns::on_handshake_wait_ended() {
   if (std::exchange(first_step_, FirstStep::over) == FirstStep::waiting) --account_->waiting;
 }
 
+void ConnectionTurns::request_listing(ListingQueue& queue, Function<void(ListingQueue::Id)> begin) {
+  // The owners of an account count as its connections.
+  const std::weak_ptr<ClientAccounts::Account> weak = account_;
+  ListingQueue::Listing listing;
+  listing.begin = [weak, begin = std::move(begin)](ListingQueue::Id id) mutable {
+    if (const auto account = weak.lock()) --account->waiting;
+    begin(id);
+  };
+  listing.charge = [weak](Duration took) {
+    const auto account = weak.lock();
+    if (!account) return;
+    Duration& used = account->used[static_cast<size_t>(WorkClass::admin)];
+    used = used + took;
+  };
+  queue.add(++account_->waiting, std::move(listing));
+}
+
 void ConnectionTurns::cancel() {
   if (state_ != State::waiting) return;
   --account_->waiting;

@@ -8,6 +8,7 @@
 #include "broker/net/client_accounts.h"
 #include "broker/net/event_loop.h"
 #include "broker/net/handshake_queue.h"
+#include "broker/net/listing_queue.h"
 #include "broker/request/call.h"
 
 namespace quokka {
@@ -35,6 +36,9 @@ class ConnectionTurns {
   // when the step begins or the connection closes.
   void request_handshake_step(HandshakeQueue& queue, Task step);
   void on_handshake_wait_ended();
+
+  // Queues a listing of this connection. `begin` also runs if the connection has closed by then.
+  void request_listing(ListingQueue& queue, Function<void(ListingQueue::Id)> begin);
 
   // Returns false if the request has to wait for another turn.
   bool may_begin(ApiKey api, MonoTime now) const;

@@ -13,6 +13,7 @@
 #include "broker/net/event_loop.h"
 #include "broker/net/handshake_queue.h"
 #include "broker/net/idle_share.h"
+#include "broker/net/listing_queue.h"
 #include "broker/net/request_budget.h"
 #include "broker/net/request_meters.h"
 #include "broker/net/response_meters.h"
@@ -72,6 +73,7 @@ class Lane {
   ResponseMeters response_meters;
   ClientAccounts accounts;
   HandshakeQueue handshakes{loop, server.handshake_pool};
+  ListingQueue listings{loop};
   Duration offloaded;  // the total time of its connections' HeavyWork and TLS handshakes, which counts as the loop's own in idle_share()
   // Any thread. Measured about once a second.
   std::atomic<size_t> requests_waiting{0};   // arrived, but no handler has them yet

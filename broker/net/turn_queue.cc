@@ -52,10 +52,15 @@ Task TurnQueue::take() {
   return turn;
 }
 
-void TurnQueue::on_ended(Duration took) {
+void TurnQueue::on_ended(Duration took) { charge(static_cast<WorkClass>(running_), took); }
+
+void TurnQueue::charge(WorkClass kind, Duration took) {
   // A longer turn was stalled, and its class must not wait many times as long for that.
   took = std::min(took, Duration::millis(20));
-  classes_[running_].used += std::max<int64_t>(took.us, 1) << running_;
+  const auto index = static_cast<size_t>(kind);
+  Class& payer = classes_[index];
+  if (payer.heap.empty()) payer.used = std::max(payer.used, least_used_);
+  payer.used += std::max<int64_t>(took.us, 1) << index;
 }
 
 }  // namespace quokka

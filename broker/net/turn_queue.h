@@ -26,6 +26,8 @@ class TurnQueue {
   // The queue must not be empty. The caller runs the turn, and then calls on_ended().
   Task take();
   void on_ended(Duration took);
+  // Counts time that a class has used outside of its turns.
+  void charge(WorkClass kind, Duration took);
 
  private:
   struct Waiting {

@@ -103,6 +103,10 @@ class Call {
   }
   void set_work_account(Function<void(Duration)> account) { work_account_ = std::move(account); }
 
+  // Runs `work` on the connection's loop, when no other listing is in progress there (ListingQueue). `work` must own this call, and must only read.
+  // It is dropped if the connection closes first. The connection's own loop only, once a call.
+  virtual void run_as_listing(Task work) { work(); }
+
   // A produce that must wait before it appends (verification of a transaction) holds what is behind it on its connection: hold_next within
   // on_call, allow_next on any thread once it has appended. Its answer allows as well.
   virtual void hold_next() {}

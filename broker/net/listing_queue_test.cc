@@ -1,0 +1,145 @@
+// Checks when a server begins the listings of its connections.
+#include "broker/net/listing_queue.h"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+
+#include "broker/net/testing/test_peer.h"
+
+namespace quokka::test::listing_queue_test {
+namespace {
+
+// The test server treats Metadata as a listing.
+constexpr int16_t kProduce = 0, kListing = 3;
+
+void use_loop(const Loop& loop, Duration time) {
+  for (const MonoTime end = loop.now() + time; loop.now() < end;) {
+  }
+}
+
+// The body of a request names its sender. A "stuck" listing never gets a response.
+class ListingQueueTest : public ::testing::Test {
+ protected:
+  struct Begun {
+    std::string name;
+    MonoTime at;
+  };
+
+  RawClient& connect(const std::string& name) {
+    RawClient& client = clients_.emplace_back(server_.port);
+    client.send(request(kProduce, 1, 1, "", name));
+    EXPECT_TRUE(client.receive_frame());
+    return client;
+  }
+  void list(RawClient& client, const std::string& name) {
+    const int before = server_.handler.delivered;
+    client.send(request(kListing, 1, 1, name));
+    EXPECT_TRUE(eventually([&] { return server_.handler.delivered > before; }));
+  }
+  void handle(CallPtr call) {
+    if (call->api_key() == kProduce) {
+      use_loop(call->loop(), Duration::micros(200));
+      if (body_text(*call) == "last") listings_before_last_produce_ = std::ssize(begun());
+      return call->answer(text_response(""));
+    }
+    Call& listing = *call;
+    listing.run_as_listing([this, call = std::move(call)]() mutable { begin(std::move(call)); });
+  }
+  void begin(CallPtr call) {
+    Loop& loop = call->loop();
+    const std::string name = body_text(*call);
+    const MutexLock lock(mutex_);
+    begun_.push_back({name, loop.now()});
+    if (name == "stuck") return stuck_.push_back(std::move(call));
+    loop.post([call = std::move(call)] {
+      use_loop(call->loop(), Duration::millis(2));
+      call->answer(text_response(""));
+    });
+  }
+  std::vector<Begun> begun() {
+    const MutexLock lock(mutex_);
+    return begun_;
+  }
+  ptrdiff_t position(const std::string& name) {
+    const std::vector<Begun> all = begun();
+    return std::ranges::find(all, name, &Begun::name) - all.begin();
+  }
+  // The requests that `send` sends arrive together.
+  void while_loop_is_blocked(const std::function<void()>& send) {
+    std::promise<void> blocked;
+    std::promise<void> released;
+    server_.loops.at(0).post([&blocked, release = released.get_future()] {
+      blocked.set_value();
+      release.wait();
+    });
+    blocked.get_future().wait();
+    send();
+    released.set_value();
+  }
+  void TearDown() override { server_.loops.stop(); }
+
+  Mutex mutex_;
+  std::vector<Begun> begun_ GUARDED_BY(mutex_);
+  std::atomic<ptrdiff_t> listings_before_last_produce_{-1};
+  TestServer server_{{}, [this](CallPtr call) { handle(std::move(call)); }, 1};
+  std::vector<CallPtr> stuck_;
+  std::deque<RawClient> clients_;
+};
+
+TEST_F(ListingQueueTest, AStuckListingHoldsUpTheNextForALimitedTime) {
+  for (int i = 0; i < 3; ++i) list(connect("tool"), "stuck");
+  ASSERT_TRUE(eventually([&] { return begun().size() == 3; }));
+  const std::vector<Begun> all = begun();
+  EXPECT_GE(all[2].at - all[1].at, Duration::millis(50));
+  EXPECT_GE(all[2].at - all[0].at, ListingQueue::kExclusiveMax);
+}
+
+TEST_F(ListingQueueTest, AResponseLetsTheNextListingBegin) {
+  RawClient& client = connect("tool");
+  for (int i = 0; i < 50; ++i) {
+    client.send(request(kListing, 1, 1, "quick"));
+    ASSERT_TRUE(client.receive_frame());
+  }
+  const std::vector<Begun> all = begun();
+  Duration shortest = all[1].at - all[0].at;
+  for (size_t i = 2; i < all.size(); ++i) shortest = std::min(shortest, all[i].at - all[i - 1].at);
+  EXPECT_LT(shortest, Duration::millis(50));
+}
+
+TEST_F(ListingQueueTest, AClientWithOneConnectionDoesNotWaitForAStorm) {
+  for (int i = 0; i < 30; ++i) connect("storm");
+  RawClient& single = connect("single");
+  for (size_t i = 0; i < 30; ++i) list(clients_[i], "stuck");
+  const ptrdiff_t before = std::ssize(begun());
+  list(single, "single");
+  ASSERT_TRUE(single.receive_frame());
+  EXPECT_LT(position("single") - before, 15);
+}
+
+TEST_F(ListingQueueTest, TheListingOfAClosedConnectionIsDropped) {
+  for (int i = 0; i < 14; ++i) connect("tool");
+  for (size_t i = 0; i < 12; ++i) list(clients_[i], "stuck");
+  list(clients_[12], "gone");
+  clients_[12].reset();
+  list(clients_[13], "last");
+  ASSERT_TRUE(clients_[13].receive_frame());
+  EXPECT_EQ(position("gone"), std::ssize(begun()));
+}
+
+TEST_F(ListingQueueTest, AProducerKeepsItsShareOfTheLoopBesideListings) {
+  for (int i = 0; i < 10; ++i) connect("storm");
+  RawClient& producer = connect("producer");
+  while_loop_is_blocked([&] {
+    for (size_t i = 0; i < 1000; ++i) clients_[i % 10].send(request(kListing, 1, 1, "storm"));
+    std::string requests;
+    for (int i = 0; i < 1000; ++i) requests += request(kProduce, 1, 1, "");
+    producer.send(requests + request(kProduce, 1, 1, "last"));
+  });
+  ASSERT_TRUE(eventually([&] { return listings_before_last_produce_ >= 0; }));
+  // The producer needs 200 ms, and has twice the share of the listings. That makes 50 of them.
+  EXPECT_LT(listings_before_last_produce_, 130);
+}
+
+}  // namespace
+}  // namespace quokka::test::listing_queue_test
