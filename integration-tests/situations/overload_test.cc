@@ -25,14 +25,18 @@ bool is_in_sync(KafkaAdmin& admin, size_t replicas) {
   return true;
 }
 
-TEST(OverloadTest, ExplainNamesTheClientThatSaturatesABroker) {
+// A workload of `quokka bench`, and the API that it sends.
+class OverloadTest : public testing::TestWithParam<std::pair<std::string, std::string>> {};
+
+TEST_P(OverloadTest, ExplainNamesTheClientThatSaturatesABroker) {
+  const auto& [workload, api] = GetParam();
   LocalCluster cluster(
       {.brokers = 1, .keys = {{"num.network.threads", "1"}, {"num.io.threads", "1"}}});
   KafkaAdmin(cluster.bootstrap()).create_topic_and_wait("wide", 200, 1);
   KafkaProducer producer(cluster.bootstrap());
   Child storm;
   storm.start({built_programs_directory() + "/quokka-tools", "bench", "--bootstrap-server",
-               cluster.address(1), "--workloads", "metadata-storm", "--seconds", "120"},
+               cluster.address(1), "--workloads", workload, "--seconds", "120"},
               cluster.directory() + "/storm.log");
   std::string explanation;
   EXPECT_TRUE(eventually_slowly(client_timeout_ms,
@@ -41,10 +45,15 @@ TEST(OverloadTest, ExplainNamesTheClientThatSaturatesABroker) {
                                   producer.flush_all_delivered();
                                   explanation =
                                       page_body(cluster.page(1, "/explain?client=quokka-bench"));
-                                  return explanation.contains("mostly for Metadata requests");
+                                  return explanation.contains("mostly for " + api + " requests");
                                 }))
       << explanation << storm.output();
 }
+
+INSTANTIATE_TEST_SUITE_P(Storms, OverloadTest,
+                         testing::Values(std::pair("metadata-storm", "Metadata"),
+                                         std::pair("listing-storm", "ListGroups")),
+                         [](const auto& each) { return each.param.second; });
 
 class FullListenerTest : public testing::TestWithParam<std::string> {};
 

@@ -3,12 +3,14 @@
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
+from . import idle_groups
 from .cluster import Cluster, Topic
 from .loads import Job, Load
 from .rules import Figures
-from .servers import wait_until
+from .servers import BenchError, wait_until
 
 RATE = 300
+LISTED_GROUPS = 10_000
 STEADY = Topic(6, replicas=3, label="steady")
 
 
@@ -40,6 +42,16 @@ def _beside(storm: str, is_tls: bool, job: Job) -> Figures:
         "requests_per_second": storm_rate,
         "suspicions": _suspicions(cluster) - suspicions,
     }
+
+
+def beside_listings(job: Job) -> Figures:
+    cluster = job.cluster
+    if STEADY not in cluster.topics:
+        cluster.create_topic(STEADY)
+    created = idle_groups.create(cluster.brokers[-1].port, STEADY.name, LISTED_GROUPS)
+    if created < LISTED_GROUPS:
+        raise BenchError(f"the broker accepted only {created} of {LISTED_GROUPS} groups")
+    return _beside("listing-storm", False, job)
 
 
 def beside(storm: str, is_tls: bool = False) -> Load:

@@ -133,6 +133,7 @@ def _storms() -> list[Workload]:
             None,
         ),
         ("metadata", "200 clients ask for 3,000 partitions", storms.beside("metadata-storm"), wide),
+        ("listing", "200 clients list 10,000 groups", storms.beside_listings, None),
     )
     return [
         Workload(f"storm-{name}", title, STORMS, figures, load, brokers=3, topic=topic)

@@ -74,6 +74,8 @@ Result<LoadResult> keyed_events_load(const LoadSettings& settings);
 Result<LoadResult> offered_load(const LoadSettings& settings);
 // Each connection asks the first bootstrap server for the metadata of all topics, without a pause.
 Result<LoadResult> metadata_storm(const LoadSettings& settings);
+// Each connection asks that server for a list of its groups, without a pause.
+Result<LoadResult> listing_storm(const LoadSettings& settings);
 // Each of `connections` clients connects to that server, sends ApiVersions, and starts again.
 Result<LoadResult> reconnect_storm(const LoadSettings& settings);
 // Opens connections, `in_flight` at a time. Each sends one ApiVersions request and stays open. The

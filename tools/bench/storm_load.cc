@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/messages/api_versions.h"
+#include "protocol/messages/list_groups.h"
 #include "protocol/messages/metadata.h"
 #include "tools/bench/load.h"
 #include "tools/bench/load_run.h"
@@ -85,6 +86,11 @@ Result<LoadResult> metadata_storm(const LoadSettings& settings) {
   request.topics.reset();
   return RequestStorm(settings, /*reconnects=*/false)
       .measure(frame_of(request, kStormMetadataVersion, settings.client.client_id));
+}
+
+Result<LoadResult> listing_storm(const LoadSettings& settings) {
+  return RequestStorm(settings, /*reconnects=*/false)
+      .measure(frame_of(ListGroupsRequest(), 0, settings.client.client_id));
 }
 
 Result<LoadResult> reconnect_storm(const LoadSettings& settings) {

@@ -20,6 +20,7 @@ struct BenchWorkload {
     OFFERED,
     CONNECTIONS,
     METADATA_STORM,
+    LISTING_STORM,
     RECONNECT_STORM,
     GROUPS,
     QUEUE,

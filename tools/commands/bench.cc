@@ -185,6 +185,7 @@ class Bench {
     if (workload.kind == BenchWorkload::Kind::LEADERS) return time_until_led();
     if (workload.kind == BenchWorkload::Kind::CONNECTIONS) return connection_load(load);
     if (workload.kind == BenchWorkload::Kind::METADATA_STORM) return metadata_storm(load);
+    if (workload.kind == BenchWorkload::Kind::LISTING_STORM) return listing_storm(load);
     if (workload.kind == BenchWorkload::Kind::RECONNECT_STORM) return reconnect_storm(load);
     if (const auto topic = options_.text("topic")) {
       load.topic = *topic;
