@@ -88,11 +88,10 @@ class ListingQueueTest : public ::testing::Test {
 };
 
 TEST_F(ListingQueueTest, AStuckListingHoldsUpTheNextForALimitedTime) {
+  const MonoTime start = server_.loops.at(0).now();
   for (int i = 0; i < 3; ++i) list(connect("tool"), "stuck");
   ASSERT_TRUE(eventually([&] { return begun().size() == 3; }));
-  const std::vector<Begun> all = begun();
-  EXPECT_GE(all[2].at - all[1].at, Duration::millis(50));
-  EXPECT_GE(all[2].at - all[0].at, ListingQueue::kExclusiveMax);
+  EXPECT_GE(begun()[2].at - start, ListingQueue::kExclusiveMax + ListingQueue::kExclusiveMax);
 }
 
 TEST_F(ListingQueueTest, AResponseLetsTheNextListingBegin) {
