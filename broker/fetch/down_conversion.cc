@@ -24,12 +24,23 @@ uint64_t count_v2_records(Bytes batches) {
 
 }  // namespace
 
-bool has_convertible_batch(const SourceRecords& records) {
+ErrorCode keep_convertible_batches(SourceRecords& records) {
   BatchCursor cursor(batches_in(records));
-  while (const std::optional<BatchView> batch = cursor.next())
-    if (!batch->is_v2() || (!batch->is_control() && batch->records_count() != 0)) return true;
-  // The conversion reports the damage.
-  return cursor.stop() == BatchCursor::Stop::CORRUPT;
+  int64_t scanned = 0;
+  int64_t useful = 0;  // the end of the last batch that has records for the client
+  while (const std::optional<BatchView> batch = cursor.next()) {
+    scanned += std::ssize(batch->bytes());
+    if (batch->is_control()) continue;
+    if (!batch->attributes().codec_is_known()) return ErrorCode::CORRUPT_MESSAGE;
+    if (batch->codec() == CompressionCodec::ZSTD) {
+      if (useful == 0) return ErrorCode::UNSUPPORTED_COMPRESSION_TYPE;
+      break;
+    }
+    if (!batch->is_v2() || batch->records_count() != 0) useful = scanned;
+  }
+  if (cursor.stop() == BatchCursor::Stop::CORRUPT) return ErrorCode::CORRUPT_MESSAGE;
+  records.truncate(useful);
+  return ErrorCode::NONE;
 }
 
 DownConversion::DownConversion(const FetchResult& result, int8_t magic, int64_t bytes_max)
@@ -66,10 +77,7 @@ uint64_t DownConversion::run(ScratchPool& scratches) {
     const ErrorCode error = convert_down(batches, magic_, wishes_[i].fetch_offset,
                                          scratches.limits(), *scratch, converted)
                                 .code();
-    // The client gets the batches before a zstd batch, and the error with its next fetch.
-    const bool is_usable = error == ErrorCode::NONE ||
-                           (error == ErrorCode::UNSUPPORTED_COMPRESSION_TYPE && !converted.empty());
-    if (!is_usable) {
+    if (error != ErrorCode::NONE) {
       read.error = error;
       read.records = {};
       continue;

@@ -9,9 +9,10 @@
 
 namespace quokka {
 
-// Returns false if a conversion would leave nothing of the records, which must be in memory. It
+// Truncates records in memory before a batch that old clients cannot read, or returns the error if
+// it is the first. It drops all records if a conversion would leave none, as with markers alone. It
 // reads only the batch headers, so the event loop may call it.
-bool has_convertible_batch(const SourceRecords& records);
+ErrorCode keep_convertible_batches(SourceRecords& records);
 
 // Holds the result of one fetch while its records are converted. Recompressing a megabyte can take
 // a large part of a second, so run() belongs on a pool. The request handler owns it, and one thread
@@ -22,7 +23,7 @@ class DownConversion {
   DownConversion(const FetchResult& result, int8_t magic, int64_t bytes_max);
 
   int64_t stored_bytes() const;
-  // Leaves the records of only one partition. The client gets the others with its next fetch.
+  // Drops the records of all partitions but the first that has any, as a smaller limit would.
   void keep_first_records();
   // Returns the number of converted records. A partition that cannot be converted gets an error.
   uint64_t run(ScratchPool& scratches);

@@ -128,7 +128,7 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
   std::shared_ptr<FetchMemory> memory_;  // nullptr if it is not used
   int64_t bytes_max_ = 0;                // of the response's records
   std::unique_ptr<DownConversion> conversion_;
-  std::atomic<bool> is_abandoned_{false};  // The connection has closed, so a waiting conversion is skipped.
+  std::atomic<bool> is_closed_{false}, is_half_closed_{false};  // The conversion's pool reads them.
   // What the answer borrows.
   std::vector<std::vector<PartitionAnswer::AbortedTransaction>> aborted_;
 };
@@ -274,7 +274,10 @@ void FetchCall::run(std::optional<std::vector<FetchWish>> unread) {
   if (!call_) return;
   // A peer that has only closed its own side still gets the records that are there, and so does a follower that has sent its next request.
   call_->on_departure([pending = std::move(pending), weak = weak_from_this()](Departure departure) {
-    if (const auto self = weak.lock(); self && departure == Departure::closed) self->is_abandoned_ = true;
+    if (const auto self = weak.lock()) {
+      if (departure == Departure::closed) self->is_closed_ = true;
+      if (departure == Departure::half_closed) self->is_half_closed_ = true;
+    }
     const auto waiting = pending.lock();
     if (!waiting) return;
     if (departure != Departure::closed) return waiting->expire();
@@ -290,30 +293,36 @@ void FetchCall::on_failed(ErrorCode error) {
   reply(std::move(call_), response);
 }
 
-// What old clients cannot read.
+// The conversion itself follows when the fetch has ended, in on_fetched().
 ErrorCode FetchCall::check_format(const Partition& partition, SourceRecords& records) {
   if (version_ >= kFirstOfZstd) return ErrorCode::NONE;
   const LogConfigPtr config = partition.config();
   if (config->compression == CompressionCodec::ZSTD) return ErrorCode::UNSUPPORTED_COMPRESSION_TYPE;
   if (version_ >= kFirstOfMagic2) return ErrorCode::NONE;
   if (!config->down_conversion) return ErrorCode::UNSUPPORTED_VERSION;
-  if (records.bytes() > 0 && !has_convertible_batch(records)) records.truncate(0);
-  return ErrorCode::NONE;
+  return records.bytes() == 0 ? ErrorCode::NONE : keep_convertible_batches(records);
 }
 
 void FetchCall::on_fetched(const FetchResult& result) {
-  const auto has_records = [](const FetchedPartition& each) { return each.read.records.bytes() > 0; };
-  if (version_ >= kFirstOfMagic2 || std::ranges::none_of(result.partitions, has_records)) return respond(result);
+  const auto has_records = [](const auto& each) { return each.read.records.bytes() > 0; };
+  if (version_ >= kFirstOfMagic2 || std::ranges::none_of(result.partitions, has_records))
+    return respond(result);
   conversion_ = std::make_unique<DownConversion>(result, version_ <= 1 ? 0 : 1, bytes_max_);
   // The records stay in memory while they wait for the pool.
-  if (!call_->reserve_memory(decoded_.arena.bytes_used() + static_cast<size_t>(conversion_->stored_bytes()))) conversion_->keep_first_records();
-  if (parts_.heavy.conversion == nullptr) return on_converted(conversion_->run(parts_.scratches), {});
-  parts_.heavy.conversion->run([self = shared_from_this()]() mutable {
+  const auto stored = static_cast<size_t>(conversion_->stored_bytes());
+  if (!call_->reserve_memory(decoded_.arena.bytes_used() + stored))
+    conversion_->keep_first_records();
+  Pool* const pool = parts_.heavy.conversion;
+  if (pool == nullptr) return on_converted(conversion_->run(parts_.scratches), {});
+  pool->run([self = shared_from_this(), queued = loop_.now()]() mutable {
     Loop& loop = self->loop_;
     const MonoTime began = loop.now();
-    const uint64_t records = self->is_abandoned_ ? 0 : self->conversion_->run(self->parts_.scratches);
+    // If the client has left, the call is dropped on its loop.
+    if (self->is_closed_ || (self->is_half_closed_ && began - queued > kHalfClosedWaitMax))
+      return loop.post([self = std::move(self)] {});
+    const uint64_t records = self->conversion_->run(self->parts_.scratches);
     loop.post([self = std::move(self), records, took = loop.now() - began] {
-      if (!self->is_abandoned_) self->on_converted(records, took);
+      self->on_converted(records, took);
     });
   });
 }
@@ -321,7 +330,8 @@ void FetchCall::on_fetched(const FetchResult& result) {
 void FetchCall::on_converted(uint64_t records, Duration offloaded) {
   if (records > 0) parts_.traffic.on_fetch_converted(records);
   call_->on_work_done(offloaded, offloaded);
-  (void)call_->reserve_memory(decoded_.arena.bytes_used());  // The connection counts the response itself.
+  // The connection counts the memory of the response itself.
+  (void)call_->reserve_memory(decoded_.arena.bytes_used());
   respond(conversion_->result());
 }
 

@@ -504,7 +504,8 @@ class DownConversionTest : public RecordHandlersTest {
     broker_->heavy_work.conversion = &pool_;
   }
   CallUnderTest begin_fetch(int32_t bytes_max = 10'000, size_t memory_max = SIZE_MAX) {
-    const std::vector<FetchPartition> both{partition(0), partition(1)};
+    std::vector<FetchPartition> both{partition(0), partition(1)};
+    both[0].fetch_offset = first_offset_;
     const std::vector<FetchTopic> topics{topic("orders", both)};
     FetchRequest request = fetch_request(topics);
     request.max_bytes = bytes_max;
@@ -523,11 +524,12 @@ class DownConversionTest : public RecordHandlersTest {
     const auto answer = call.answer<FetchResponse>();
     std::vector<size_t> all;
     for (const auto& answered : answer->response.responses)
-      for (const auto& each : answered.partitions) all.push_back(each.records.bytes->size());
+      for (const auto& each : answered.partitions) all.push_back(each.records.bytes.value_or(Bytes()).size());
     return all;
   }
 
   HeldPool pool_;
+  Offset first_offset_{0};  // where partition 0 is read
 };
 
 TEST_F(DownConversionTest, ItRunsOffTheLoop) {
@@ -557,21 +559,52 @@ TEST_F(DownConversionTest, ItIsSkippedIfTheConnectionHasClosed) {
   EXPECT_TRUE(call.is_released());
 }
 
-TEST(DownConversion, AMarkerOrATornBatchAloneDoesNotEndTheWaitOfAFetch) {
-  const auto is_convertible = [](Bytes bytes) {
-    SourceRecords records;
-    records.copy_from(bytes);
-    return has_convertible_batch(records);
-  };
-  BatchBuilder builder({});
+TEST_F(DownConversionTest, AHalfClosedConnectionGetsItsRecordsUnlessTheyHaveWaitedLong) {
+  for (const Duration wait : {kHalfClosedWaitMax, kHalfClosedWaitMax + Duration::millis(1)}) {
+    CallUnderTest call = begin_fetch();
+    call.outcome().departs(Departure::half_closed);
+    cluster_.loop.advance(wait);
+    convert();
+    EXPECT_EQ(call.outcome().body.has_value(), wait == kHalfClosedWaitMax);
+    EXPECT_TRUE(call.is_released());
+  }
+}
+
+TEST_F(DownConversionTest, APartitionWithZstdBatchesLeavesTheLimitToTheOthers) {
+  BatchBuilder builder({.compression = {CompressionCodec::ZSTD}});
   builder.add(1, bytes_of("key"), bytes_of("value"));
   const std::vector<uint8_t> batch = builder.build();
-  std::vector<uint8_t> stored = write_end_transaction_marker(ProducerId(1), ProducerEpoch(0), {}, 1);
-  EXPECT_FALSE(is_convertible(stored));
+  ASSERT_EQ(produce("orders", Bytes(batch)), ErrorCode::NONE);
+  const CallUnderTest before_zstd = begin_fetch();
+  convert();
+  EXPECT_EQ(sizes(before_zstd), (std::vector<size_t>{680, 680}));
+
+  first_offset_ = Offset(20);
+  const CallUnderTest at_zstd = begin_fetch(10);
+  convert();
+  EXPECT_EQ(sizes(at_zstd), (std::vector<size_t>{0, 680}));
+  EXPECT_EQ(at_zstd.answer<FetchResponse>()->response.responses[0].partitions[0].error_code,
+            ErrorCode::UNSUPPORTED_COMPRESSION_TYPE);
+}
+
+TEST(DownConversion, AMarkerOrATornBatchAloneDoesNotEndTheWaitOfAFetch) {
+  const auto kept = [](Bytes bytes) {
+    SourceRecords records;
+    records.copy_from(bytes);
+    EXPECT_EQ(keep_convertible_batches(records), ErrorCode::NONE);
+    return records.bytes();
+  };
+  const std::vector<uint8_t> batch = [] {
+    BatchBuilder builder({});
+    builder.add(1, bytes_of("key"), bytes_of("value"));
+    return builder.build();
+  }();
+  auto stored = write_end_transaction_marker(ProducerId(1), ProducerEpoch(0), {}, 1);
+  EXPECT_EQ(kept(stored), 0);
   stored.insert(stored.end(), batch.begin(), batch.end());
-  EXPECT_TRUE(is_convertible(stored));
+  EXPECT_EQ(kept(stored), std::ssize(stored));
   stored.pop_back();
-  EXPECT_FALSE(is_convertible(stored));
+  EXPECT_EQ(kept(stored), 0);
 }
 
 TEST_F(RecordHandlersTest, AnOldClientGetsTheSameConvertedRecordsFromAColdDisk) {

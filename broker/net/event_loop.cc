@@ -47,10 +47,8 @@ struct EventLoop::Core {
       const MonoTime before = steady_now();
       const bool waits = begin_waiting();
       if (waits) io.run_one();
-      const MonoTime now = steady_now();
-      if (waits) time_outside_tasks = time_outside_tasks + (now - before);
       // A loop that has slept is not busy, so it saves the system call that would find nothing more.
-      if (!waits || now - before < kPollingMax) {
+      if (const MonoTime now = steady_now(); !waits || now - before < kPollingMax) {
         // Most events only ask for a turn. Thousands of them must not need a long turn each to get into the queue.
         const Duration polling_max = std::max(kPollingMax, turns_took);
         while (io.poll_one() > 0 && steady_now() - now < polling_max) {
@@ -70,7 +68,6 @@ struct EventLoop::Core {
       turns.take()();
       const MonoTime ended = steady_now();
       turns.on_ended(ended - began);
-      time_outside_tasks = time_outside_tasks + (ended - began);
       turns_took = turns_took + (ended - std::exchange(began, ended));
     }
   }
@@ -124,7 +121,6 @@ struct EventLoop::Core {
   std::vector<Task> running;
   TurnQueue turns;
   Duration turns_took;  // since the loop has polled
-  Duration time_outside_tasks;  // the total of its turns and its sleep
   asio::steady_timer timer{io};
   TimerQueue timers;
 };
@@ -180,8 +176,6 @@ void EventLoop::post_behind_requests(Task task) {
 }
 
 TurnQueue& EventLoop::turns() { return core_->turns; }
-
-MonoTime EventLoop::task_time() const { return steady_now() - core_->time_outside_tasks; }
 
 bool EventLoop::in_loop() const { return core_->threads.is_loop_thread(); }
 

@@ -49,8 +49,6 @@ class EventLoop final : public Loop {
   boost::asio::io_context& io_context();
   // The loop's own thread only. Timers, posted tasks and the handlers of sockets run between the turns, so they never wait for more than one.
   TurnQueue& turns();
-  // The loop's own thread only. A clock that stops while the loop sleeps or runs a turn. Read it in a task, or at the start of a turn.
-  MonoTime task_time() const;
 
  private:
   struct Core;

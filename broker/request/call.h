@@ -51,6 +51,11 @@ struct Response {
 // `next_request` is reported only for a follower's fetch: the follower has sent another request, which waits behind it.
 enum class Departure { half_closed, closed, next_request };
 
+// A client that times out closes its side of the connection, and repeats its request on a new one.
+// Expensive work that has waited so long for such a client is dropped, so that retries do not add
+// to the backlog.
+inline constexpr Duration kHalfClosedWaitMax = Duration::seconds(1);
+
 // A reason for Call::close() that is no fault of the peer, so the diagnosis omits it.
 inline constexpr std::string_view kControllerMustRetry = "the controller must repeat its request after this broker has checked that ZooKeeper's data is current";
 // Nor are these.
@@ -103,8 +108,9 @@ class Call {
   }
   void set_work_account(Function<void(Duration)> account) { work_account_ = std::move(account); }
 
-  // Runs `work` on the connection's loop, when no other listing is in progress there (ListingQueue). `work` must own this call, and must only read.
-  // It is dropped if the connection closes first. The connection's own loop only, once a call.
+  // Runs `work` on the connection's loop, when no other listing is in progress there. `work` must
+  // own this call, and must only read. It is dropped if the client has left (kHalfClosedWaitMax).
+  // The connection's own loop only, once a call.
   virtual void run_as_listing(Task work) { work(); }
 
   // A produce that must wait before it appends (verification of a transaction) holds what is behind it on its connection: hold_next within
