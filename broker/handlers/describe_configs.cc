@@ -266,8 +266,16 @@ void handle(CallPtr call, Decoded<DescribeConfigsRequest> decoded, const Configu
   const auto& resources = decoded.request.resources;
   if (!std::all_of(resources.begin(), resources.end(), [](const Resource& resource) { return is_known_type(resource.resource_type); }))
     return refuse_all(std::move(call), decoded.request);
-  auto description = std::make_shared<Description>(parts, std::move(call), std::move(decoded));
-  parts.coordination.post([description] { Description::gather(description); });
+  // A smaller request must not wait behind listings: brokers recognize each other with one.
+  constexpr size_t kListingResourcesMin = 100;
+  const bool is_listing = resources.size() >= kListingResourcesMin;
+  Call& listing = *call;
+  Task begin = [&coordination, description = std::make_shared<Description>(parts, std::move(call),
+                                                                           std::move(decoded))] {
+    coordination.post([description] { Description::gather(description); });
+  };
+  if (is_listing) listing.run_as_listing(std::move(begin));
+  else begin();
 }
 
 }  // namespace

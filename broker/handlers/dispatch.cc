@@ -61,7 +61,9 @@ bool waits_for_coordinator(ApiKey key) {
   }
 }
 
-// These read a lot of state outside of their turn. The handler of OffsetFetch decides for itself.
+// These read a lot of state outside of their turn. The handlers of OffsetFetch and DescribeConfigs
+// decide by the size of the request. Other requests that wait for ZooKeeper are no listings,
+// because they would hold up these during its outage.
 bool is_listing(ApiKey key) {
   switch (key) {
     case ApiKey::LIST_GROUPS:
@@ -71,12 +73,7 @@ bool is_listing(ApiKey key) {
     case ApiKey::DESCRIBE_SHARE_GROUP_OFFSETS:
     case ApiKey::LIST_TRANSACTIONS:
     case ApiKey::DESCRIBE_TRANSACTIONS:
-    case ApiKey::DESCRIBE_LOG_DIRS:
-    case ApiKey::DESCRIBE_CONFIGS:
-    case ApiKey::LIST_CONFIG_RESOURCES:
-    case ApiKey::DESCRIBE_CLIENT_QUOTAS:
-    case ApiKey::DESCRIBE_USER_SCRAM_CREDENTIALS:
-    case ApiKey::LIST_PARTITION_REASSIGNMENTS: return true;
+    case ApiKey::DESCRIBE_LOG_DIRS: return true;
     default: return false;
   }
 }
@@ -138,7 +135,8 @@ void Dispatch::handle_unless_closed(const HandledApi& api, CallPtr call) {
 void Dispatch::handle(const HandledApi& api, CallPtr call) {
   if (!is_listing(api.key)) return run(api, std::move(call));
   Call& listing = *call;
-  listing.run_as_listing([this, &api, call = std::move(call)]() mutable { run(api, std::move(call)); });
+  listing.run_as_listing(
+      [this, &api, call = std::move(call)]() mutable { run(api, std::move(call)); });
 }
 
 void Dispatch::run(const HandledApi& api, CallPtr call) {

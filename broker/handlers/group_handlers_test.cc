@@ -12,6 +12,7 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/delete_topics.h"
+#include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/heartbeat.h"
@@ -725,12 +726,20 @@ TEST_F(GroupHandlersTest, ToolsWaitForEachOthersListingsButAConsumerDoesNot) {
   fetch.group_id = "g";
   fetch.topics = std::nullopt;
   EXPECT_TRUE(is_listing(fetch, 5));
-  for (const int32_t count : {256, 257}) {
+  for (const int32_t count : {999, 1000}) {
     std::vector<PartitionIndex> indexes;
     for (int32_t i = 0; i < count; ++i) indexes.emplace_back(i);
     std::vector<FetchTopic> topics{{"t", indexes}};
     fetch.topics = Array(topics);
-    EXPECT_EQ(is_listing(fetch, 5), count == 257);
+    EXPECT_EQ(is_listing(fetch, 5), count == 1000);
+  }
+
+  for (const size_t count : {99U, 100U}) {
+    std::vector<DescribeConfigsRequest::DescribeConfigsResource> resources(count);
+    for (auto& each : resources) each.resource_type = 4;  // the defaults of all brokers
+    DescribeConfigsRequest describe;
+    describe.resources = resources;
+    EXPECT_EQ(is_listing(describe, 1), count == 100);
   }
 }
 

@@ -220,15 +220,15 @@ void fetch_from_groups(CallPtr call, AllWanted all, GroupCoordinator& groups, co
   gathering->all_are_asked();
 }
 
-// A consumer that asks for its own partitions does not wait behind the tools that ask for all.
-bool is_large(const AllWanted& all) {
-  constexpr size_t kUnlistedPartitionsMax = 256;
+// An ordinary consumer names fewer partitions, and so does not wait behind the listings of tools.
+bool is_listing(const AllWanted& all) {
+  constexpr size_t kListingPartitionsMin = 1000;
   size_t partitions = 0;
   for (const Wanted& each : all.groups) {
     if (!each.partitions) return true;
     partitions += std::max<size_t>(1, each.partitions->size());
   }
-  return partitions > kUnlistedPartitionsMax;
+  return partitions >= kListingPartitionsMin;
 }
 
 // Version 0, on the loop of coordination: one partition after another.
@@ -282,7 +282,7 @@ void handle(CallPtr call, Decoded<OffsetFetchRequest> decoded, ViewHolder& view,
     auto fetch = std::make_shared<ZookeeperFetch>(parts, std::move(call), std::move(all));
     return parts.coordination.post([fetch] { ZookeeperFetch::run(fetch, 0); });
   }
-  if (!is_large(all)) return fetch_from_groups(std::move(call), std::move(all), groups, access);
+  if (!is_listing(all)) return fetch_from_groups(std::move(call), std::move(all), groups, access);
   Call& listing = *call;
   listing.run_as_listing([call = std::move(call), all = std::move(all), &groups, access]() mutable {
     fetch_from_groups(std::move(call), std::move(all), groups, access);

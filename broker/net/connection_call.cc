@@ -13,7 +13,8 @@ void ConnectionCall::settle(Outcome outcome) {
   settled_ = true;
   EventLoop& loop = *exchange_->loop;
   // At shutdown a call can outlive its lane, but then the loop runs no task.
-  if (listing_ != 0) loop.post([context = exchange_->context, id = listing_] { context->lane.listings.end(id); });
+  if (listing_ != 0)
+    loop.post([context = exchange_->context, id = listing_] { context->lane.listings.end(id); });
   if (loop.in_loop()) {
     if (auto connection = exchange_->connection.lock()) connection->on_outcome(exchange_, std::move(outcome));
     return;
@@ -30,14 +31,15 @@ void ConnectionCall::on_work_done(Duration took, Duration offloaded) {
   Call::on_work_done(took, offloaded);
 }
 
-// `work` owns this call, so `this` is valid until it has run. If it is dropped, the call settles itself.
+// `work` owns this call, so `this` is valid until `work` has run or is destroyed.
 void ConnectionCall::run_as_listing(Task work) {
   const auto connection = exchange_->connection.lock();
   if (!connection) return;
-  connection->on_listing([this, work = std::move(work)](ListingQueue::Id id) mutable {
+  connection->on_listing(client_id(), [this, work = std::move(work)](ListingQueue::Id id) mutable {
     listing_ = id;
     Task owner = std::move(work);
-    if (!exchange_->connection.expired()) owner();
+    const bool has_given_up = loop().now() - arrived() > kHalfClosedWaitMax && has_peer_closed();
+    if (!has_given_up && !exchange_->connection.expired()) owner();
   });
 }
 

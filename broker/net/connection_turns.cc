@@ -50,8 +50,10 @@ void ConnectionTurns::on_handshake_wait_ended() {
   if (std::exchange(first_step_, FirstStep::over) == FirstStep::waiting) --account_->waiting;
 }
 
-void ConnectionTurns::request_listing(ListingQueue& queue, Function<void(ListingQueue::Id)> begin) {
-  // The owners of an account count as its connections.
+void ConnectionTurns::request_listing(ListingQueue& queue, std::string_view client_id,
+                                      Function<void(ListingQueue::Id)> begin) {
+  name_account(client_id);  // The handler runs before on_begun().
+  // This is a weak_ptr, because ClientAccounts counts a client's connections with use_count().
   const std::weak_ptr<ClientAccounts::Account> weak = account_;
   ListingQueue::Listing listing;
   listing.begin = [weak, begin = std::move(begin)](ListingQueue::Id id) mutable {
@@ -96,9 +98,13 @@ void ConnectionTurns::on_begun(ApiKey api, std::string_view client_id, bool is_f
   const WorkClass wanted = work_class_of(api);
   if (wanted == WorkClass::handshake) return;
   class_ = is_from_broker ? WorkClass::broker : wanted;
+  name_account(client_id);
+  if (class_ == WorkClass::admin) account_->admin_api = name(api);
+}
+
+void ConnectionTurns::name_account(std::string_view client_id) {
   if (!std::exchange(is_named_, true))
     account_ = accounts_.of({peer_.address, peer_.principal, std::string(client_id)});
-  if (class_ == WorkClass::admin) account_->admin_api = name(api);
 }
 
 // An append that takes longer than kCostMax has waited for its disk, so the rest is not charged.

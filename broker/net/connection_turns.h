@@ -38,7 +38,8 @@ class ConnectionTurns {
   void on_handshake_wait_ended();
 
   // Queues a listing of this connection. `begin` also runs if the connection has closed by then.
-  void request_listing(ListingQueue& queue, Function<void(ListingQueue::Id)> begin);
+  void request_listing(ListingQueue& queue, std::string_view client_id,
+                       Function<void(ListingQueue::Id)> begin);
 
   // Returns false if the request has to wait for another turn.
   bool may_begin(ApiKey api, MonoTime now) const;
@@ -49,6 +50,7 @@ class ConnectionTurns {
  private:
   WorkClass class_for(ApiKey api) const;
   Duration& cost_in(WorkClass kind) { return costs_[static_cast<size_t>(kind)]; }
+  void name_account(std::string_view client_id);
   void charge(WorkClass kind, Duration took);
 
   EventLoop& loop_;

@@ -1,6 +1,5 @@
 #include "broker/net/listing_queue.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace quokka {
@@ -21,24 +20,24 @@ void ListingQueue::request_turn() {
 void ListingQueue::begin(Listing listing) {
   running_ = ++last_id_;
   charge_ = std::move(listing.charge);
-  task_time_before_ = loop_.task_time();
-  timer_ = loop_.call_after(kExclusiveMax, [this, id = running_] {
-    // Within a timer, task_time() still counts the sleep before it.
-    loop_.post([this, id] { end(id); });
-  });
+  timer_ = loop_.call_after(kExclusiveMax, [this] { release(); });
   const MonoTime began = loop_.now();
   listing.begin(running_);
-  charge_(loop_.now() - began);
+  turn_ended_ = loop_.now();
+  charge_(turn_ended_ - began);
 }
 
 void ListingQueue::end(Id id) {
   if (id != running_) return;
-  running_ = 0;
   loop_.cancel(timer_);
-  // This includes the tasks of other requests in the meantime, so it is an upper bound.
-  const Duration used = std::max(Duration(), loop_.task_time() - task_time_before_);
-  loop_.turns().charge(WorkClass::admin, used);
-  if (!waiting_.empty()) charge_(used);
+  if (!waiting_.empty()) charge_(loop_.now() - turn_ended_);
+  release();
+}
+
+void ListingQueue::release() {
+  // The listing's work is spread over tasks and threads, so its duration stands for its cost.
+  loop_.turns().charge(WorkClass::admin, loop_.now() - turn_ended_);
+  running_ = 0;
   is_busy_ = false;
   request_turn();
 }

@@ -12,7 +12,7 @@ namespace quokka {
 // A listing is a read-only request whose work runs outside of turns: on the coordinator shards, the
 // coordination loop or a pool. Starting one is cheap, so turns alone would let hundreds of them
 // queue up ahead of appends and heartbeats. Here they wait in fair shares, and each begins in a
-// turn of the class `admin`, which also pays for the loop's time until the listing ends.
+// turn of the class `admin`, and that class pays for the time until the listing ends.
 //
 // A Lane owns it, and only that lane's loop calls it.
 class ListingQueue {
@@ -26,8 +26,8 @@ class ListingQueue {
   struct Listing {
     // It starts the work, after which end() must be called with the id.
     Function<void(Id)> begin;
-    // It gets the time of the listing's turn. If others wait at its end, it also gets the time of
-    // the loop's tasks since then. A tool that is alone is not blamed for a loop that others fill.
+    // It charges the client for the listing's turn. It charges for the rest of the duration only if
+    // other listings are waiting, so that a tool that runs alone does not count as a heavy client.
     Function<void(Duration)> charge;
   };
 
@@ -36,12 +36,14 @@ class ListingQueue {
 
   // A listing waits in proportion to `weight`, as a turn does to its cost.
   void add(int64_t weight, Listing listing);
-  // Call it in a posted task. It has no effect on a listing that has exceeded kExclusiveMax.
+  // Never call it from within `begin`. It has no effect on a listing that has exceeded
+  // kExclusiveMax.
   void end(Id id);
 
  private:
   void request_turn();
   void begin(Listing listing);
+  void release();
 
   EventLoop& loop_;
   TurnQueue waiting_;
@@ -51,7 +53,7 @@ class ListingQueue {
   // These describe the running listing.
   Id running_ = 0;
   Function<void(Duration)> charge_;
-  MonoTime task_time_before_;
+  MonoTime turn_ended_;
   Loop::TimerId timer_ = 0;
 };
 

@@ -26,16 +26,14 @@ class ListingQueueTest : public ::testing::Test {
     MonoTime at;
   };
 
-  RawClient& connect(const std::string& name) {
-    RawClient& client = clients_.emplace_back(server_.port);
-    client.send(request(kProduce, 1, 1, "", name));
-    EXPECT_TRUE(client.receive_frame());
-    return client;
-  }
-  void list(RawClient& client, const std::string& name) {
+  RawClient& connect() { return clients_.emplace_back(server_.port); }
+  // The listing is the first request of a new connection.
+  RawClient& list(const std::string& name, const std::string& client_id = "tool") {
     const int before = server_.handler.delivered;
-    client.send(request(kListing, 1, 1, name));
+    RawClient& client = connect();
+    client.send(request(kListing, 1, 1, name, client_id));
     EXPECT_TRUE(eventually([&] { return server_.handler.delivered > before; }));
+    return client;
   }
   void handle(CallPtr call) {
     if (call->api_key() == kProduce) {
@@ -89,13 +87,13 @@ class ListingQueueTest : public ::testing::Test {
 
 TEST_F(ListingQueueTest, AStuckListingHoldsUpTheNextForALimitedTime) {
   const MonoTime start = server_.loops.at(0).now();
-  for (int i = 0; i < 3; ++i) list(connect("tool"), "stuck");
+  for (int i = 0; i < 3; ++i) list("stuck");
   ASSERT_TRUE(eventually([&] { return begun().size() == 3; }));
   EXPECT_GE(begun()[2].at - start, ListingQueue::kExclusiveMax + ListingQueue::kExclusiveMax);
 }
 
 TEST_F(ListingQueueTest, AResponseLetsTheNextListingBegin) {
-  RawClient& client = connect("tool");
+  RawClient& client = connect();
   for (int i = 0; i < 50; ++i) {
     client.send(request(kListing, 1, 1, "quick"));
     ASSERT_TRUE(client.receive_frame());
@@ -107,28 +105,27 @@ TEST_F(ListingQueueTest, AResponseLetsTheNextListingBegin) {
 }
 
 TEST_F(ListingQueueTest, AClientWithOneConnectionDoesNotWaitForAStorm) {
-  for (int i = 0; i < 30; ++i) connect("storm");
-  RawClient& single = connect("single");
-  for (size_t i = 0; i < 30; ++i) list(clients_[i], "stuck");
+  for (int i = 0; i < 30; ++i) list("stuck");
   const ptrdiff_t before = std::ssize(begun());
-  list(single, "single");
-  ASSERT_TRUE(single.receive_frame());
+  ASSERT_TRUE(list("single", "another tool").receive_frame());
   EXPECT_LT(position("single") - before, 15);
 }
 
-TEST_F(ListingQueueTest, TheListingOfAClosedConnectionIsDropped) {
-  for (int i = 0; i < 14; ++i) connect("tool");
-  for (size_t i = 0; i < 12; ++i) list(clients_[i], "stuck");
-  list(clients_[12], "gone");
-  clients_[12].reset();
-  list(clients_[13], "last");
-  ASSERT_TRUE(clients_[13].receive_frame());
-  EXPECT_EQ(position("gone"), std::ssize(begun()));
+TEST_F(ListingQueueTest, TheListingOfAClientThatHasLeftIsDropped) {
+  // These take longer than kHalfClosedWaitMax.
+  for (int i = 0; i < 25; ++i) list("stuck");
+  list("reset").reset();
+  list("closed").close();
+  ASSERT_TRUE(list("last").receive_frame());
+  EXPECT_EQ(position("reset"), std::ssize(begun()));
+  EXPECT_EQ(position("closed"), std::ssize(begun()));
 }
 
 TEST_F(ListingQueueTest, AProducerKeepsItsShareOfTheLoopBesideListings) {
-  for (int i = 0; i < 10; ++i) connect("storm");
-  RawClient& producer = connect("producer");
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(list("storm").receive_frame());
+  RawClient& producer = connect();
+  producer.send(request(kProduce, 1, 1, ""));
+  ASSERT_TRUE(producer.receive_frame());
   while_loop_is_blocked([&] {
     for (size_t i = 0; i < 1000; ++i) clients_[i % 10].send(request(kListing, 1, 1, "storm"));
     std::string requests;
@@ -136,8 +133,9 @@ TEST_F(ListingQueueTest, AProducerKeepsItsShareOfTheLoopBesideListings) {
     producer.send(requests + request(kProduce, 1, 1, "last"));
   });
   ASSERT_TRUE(eventually([&] { return listings_before_last_produce_ >= 0; }));
-  // The producer needs 200 ms, and has twice the share of the listings. That makes 50 of them.
-  EXPECT_LT(listings_before_last_produce_, 130);
+  // The producer needs 200 ms, and has twice the share of the listings. That makes 50 of them,
+  // and over 300 if their time is not charged.
+  EXPECT_LT(listings_before_last_produce_, 180);
 }
 
 }  // namespace
