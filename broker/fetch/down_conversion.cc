@@ -22,9 +22,22 @@ uint64_t count_v2_records(Bytes batches) {
   return records;
 }
 
+// The conversion drops the records of an uncompressed batch that lie below the fetch offset.
+// Compaction may have removed all later ones.
+bool has_records_for_client(const BatchView& batch, Offset fetch_offset) {
+  if (!batch.is_v2()) return true;
+  if (batch.records_count() == 0) return false;
+  if (batch.is_compressed() || fetch_offset - batch.base_offset() < batch.records_count())
+    return true;
+  RecordCursor cursor(batch, batch.payload());
+  for (RecordView record; cursor.next(record);)
+    if (record.offset >= fetch_offset) return true;
+  return !cursor.ok();  // The conversion reports the damage.
+}
+
 }  // namespace
 
-ErrorCode keep_convertible_batches(SourceRecords& records) {
+ErrorCode keep_convertible_batches(SourceRecords& records, Offset fetch_offset) {
   BatchCursor cursor(batches_in(records));
   int64_t scanned = 0;
   int64_t useful = 0;  // the end of the last batch that has records for the client
@@ -36,7 +49,7 @@ ErrorCode keep_convertible_batches(SourceRecords& records) {
       if (useful == 0) return ErrorCode::UNSUPPORTED_COMPRESSION_TYPE;
       break;
     }
-    if (!batch->is_v2() || batch->records_count() != 0) useful = scanned;
+    if (has_records_for_client(*batch, fetch_offset)) useful = scanned;
   }
   if (cursor.stop() == BatchCursor::Stop::CORRUPT) return ErrorCode::CORRUPT_MESSAGE;
   records.truncate(useful);

@@ -11,8 +11,8 @@ namespace quokka {
 
 // Truncates records in memory before a batch that old clients cannot read, or returns the error if
 // it is the first. It drops all records if a conversion would leave none, as with markers alone. It
-// reads only the batch headers, so the event loop may call it.
-ErrorCode keep_convertible_batches(SourceRecords& records);
+// decompresses nothing, so the event loop may call it.
+ErrorCode keep_convertible_batches(SourceRecords& records, Offset fetch_offset);
 
 // Holds the result of one fetch while its records are converted. Recompressing a megabyte can take
 // a large part of a second, so run() belongs on a pool. The request handler owns it, and one thread

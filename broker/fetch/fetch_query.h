@@ -115,7 +115,8 @@ class FetchRequester {
   virtual bool reserve_memory(size_t partitions) = 0;
   // Returns the error for a partition whose records the client cannot read. It may also drop
   // records that are of no use to the client, so that the fetch waits for others.
-  virtual ErrorCode check_format(const Partition& /*partition*/, SourceRecords& /*records*/) {
+  virtual ErrorCode check_format(const FetchWish& /*wish*/, const Partition& /*partition*/,
+                                 SourceRecords& /*records*/) {
     return ErrorCode::NONE;
   }
 

@@ -313,7 +313,7 @@ int64_t FetchOperation::read_partition(size_t index, FetchPass& pass, ColdReadBa
 
   SourceRecords& found = **records;
   const int64_t withheld = apply_limit(read->request, found);
-  result.error = requester_->check_format(*replica, found);
+  result.error = requester_->check_format(wish, *replica, found);
   if (result.error != ErrorCode::NONE) return 0;
   const int64_t bytes = found.bytes();
   result.records = std::move(found);

@@ -100,7 +100,8 @@ class FetchCall final : public FetchRequester, public std::enable_shared_from_th
     return replica_.value >= 0 ? is_follower_ : request().is_inspection || parts_.access.allows_topic(topic);
   }
   bool reserve_memory(size_t partitions) override;
-  ErrorCode check_format(const Partition& partition, SourceRecords& records) override;
+  ErrorCode check_format(const FetchWish& wish, const Partition& partition,
+                         SourceRecords& records) override;
   void on_fetched(const FetchResult& result) override;
   void on_failed(ErrorCode error) override;
 
@@ -294,13 +295,15 @@ void FetchCall::on_failed(ErrorCode error) {
 }
 
 // The conversion itself follows when the fetch has ended, in on_fetched().
-ErrorCode FetchCall::check_format(const Partition& partition, SourceRecords& records) {
+ErrorCode FetchCall::check_format(const FetchWish& wish, const Partition& partition,
+                                  SourceRecords& records) {
   if (version_ >= kFirstOfZstd) return ErrorCode::NONE;
   const LogConfigPtr config = partition.config();
   if (config->compression == CompressionCodec::ZSTD) return ErrorCode::UNSUPPORTED_COMPRESSION_TYPE;
   if (version_ >= kFirstOfMagic2) return ErrorCode::NONE;
   if (!config->down_conversion) return ErrorCode::UNSUPPORTED_VERSION;
-  return records.bytes() == 0 ? ErrorCode::NONE : keep_convertible_batches(records);
+  if (records.bytes() == 0) return ErrorCode::NONE;
+  return keep_convertible_batches(records, wish.fetch_offset);
 }
 
 void FetchCall::on_fetched(const FetchResult& result) {

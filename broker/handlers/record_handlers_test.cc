@@ -587,11 +587,11 @@ TEST_F(DownConversionTest, APartitionWithZstdBatchesLeavesTheLimitToTheOthers) {
             ErrorCode::UNSUPPORTED_COMPRESSION_TYPE);
 }
 
-TEST(DownConversion, AMarkerOrATornBatchAloneDoesNotEndTheWaitOfAFetch) {
-  const auto kept = [](Bytes bytes) {
+TEST(DownConversion, BatchesWithoutRecordsForTheClientDoNotEndTheWaitOfAFetch) {
+  const auto kept = [](Bytes bytes, Offset fetch_offset = Offset(0)) {
     SourceRecords records;
     records.copy_from(bytes);
-    EXPECT_EQ(keep_convertible_batches(records), ErrorCode::NONE);
+    EXPECT_EQ(keep_convertible_batches(records, fetch_offset), ErrorCode::NONE);
     return records.bytes();
   };
   const std::vector<uint8_t> batch = [] {
@@ -605,6 +605,8 @@ TEST(DownConversion, AMarkerOrATornBatchAloneDoesNotEndTheWaitOfAFetch) {
   EXPECT_EQ(kept(stored), std::ssize(stored));
   stored.pop_back();
   EXPECT_EQ(kept(stored), 0);
+  // A fetch begins within such a batch if compaction has removed its last records.
+  EXPECT_EQ(kept(batch, Offset(1)), 0);
 }
 
 TEST_F(RecordHandlersTest, AnOldClientGetsTheSameConvertedRecordsFromAColdDisk) {
