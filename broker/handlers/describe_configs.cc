@@ -266,7 +266,8 @@ void handle(CallPtr call, Decoded<DescribeConfigsRequest> decoded, const Configu
   const auto& resources = decoded.request.resources;
   if (!std::all_of(resources.begin(), resources.end(), [](const Resource& resource) { return is_known_type(resource.resource_type); }))
     return refuse_all(std::move(call), decoded.request);
-  // A smaller request must not wait behind listings: brokers recognize each other with one.
+  // A small request must not wait behind listings. It may not need ZooKeeper, and BrokerRecognition
+  // sends one with a short timeout.
   constexpr size_t kListingResourcesMin = 100;
   const bool is_listing = resources.size() >= kListingResourcesMin;
   Call& listing = *call;
@@ -274,7 +275,7 @@ void handle(CallPtr call, Decoded<DescribeConfigsRequest> decoded, const Configu
                                                                            std::move(decoded))] {
     coordination.post([description] { Description::gather(description); });
   };
-  if (is_listing) listing.run_as_listing(std::move(begin));
+  if (is_listing) listing.run_as_listing(ListingSource::zookeeper, std::move(begin));
   else begin();
 }
 

@@ -61,9 +61,8 @@ bool waits_for_coordinator(ApiKey key) {
   }
 }
 
-// These read a lot of state outside of their turn. The handlers of OffsetFetch and DescribeConfigs
-// decide by the size of the request. Other requests that wait for ZooKeeper are no listings,
-// because they would hold up these during its outage.
+// These read much of the broker's state outside of their turn. OffsetFetch and DescribeConfigs are
+// listings only if they are large, which their handlers decide.
 bool is_listing(ApiKey key) {
   switch (key) {
     case ApiKey::LIST_GROUPS:
@@ -135,8 +134,9 @@ void Dispatch::handle_unless_closed(const HandledApi& api, CallPtr call) {
 void Dispatch::handle(const HandledApi& api, CallPtr call) {
   if (!is_listing(api.key)) return run(api, std::move(call));
   Call& listing = *call;
-  listing.run_as_listing(
-      [this, &api, call = std::move(call)]() mutable { run(api, std::move(call)); });
+  listing.run_as_listing(ListingSource::broker, [this, &api, call = std::move(call)]() mutable {
+    run(api, std::move(call));
+  });
 }
 
 void Dispatch::run(const HandledApi& api, CallPtr call) {

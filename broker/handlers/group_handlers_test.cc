@@ -712,26 +712,26 @@ TEST_F(GroupHandlersTest, ToolsWaitForEachOthersListingsButAConsumerDoesNot) {
   make_topic("t");
   lead_offsets();
   Dispatch dispatch(*broker_->services);
-  const auto is_listing = [&](const auto& request, int16_t version) {
+  const auto listing_of = [&](const auto& request, int16_t version) {
     CallUnderTest call(loop(), request, version);
     dispatch.on_call(call.take());
     loop().run_ready();
     EXPECT_TRUE(call.outcome().body);
-    return call.outcome().is_listing;
+    return call.outcome().listing;
   };
-  EXPECT_TRUE(is_listing(ListGroupsRequest(), 0));
-  EXPECT_FALSE(is_listing(HeartbeatRequest(), 0));
+  EXPECT_EQ(listing_of(ListGroupsRequest(), 0), ListingSource::broker);
+  EXPECT_FALSE(listing_of(HeartbeatRequest(), 0));
 
   OffsetFetchRequest fetch;
   fetch.group_id = "g";
   fetch.topics = std::nullopt;
-  EXPECT_TRUE(is_listing(fetch, 5));
+  EXPECT_EQ(listing_of(fetch, 5), ListingSource::broker);
   for (const int32_t count : {999, 1000}) {
     std::vector<PartitionIndex> indexes;
     for (int32_t i = 0; i < count; ++i) indexes.emplace_back(i);
     std::vector<FetchTopic> topics{{"t", indexes}};
     fetch.topics = Array(topics);
-    EXPECT_EQ(is_listing(fetch, 5), count == 1000);
+    EXPECT_EQ(listing_of(fetch, 5).has_value(), count == 1000);
   }
 
   for (const size_t count : {99U, 100U}) {
@@ -739,7 +739,8 @@ TEST_F(GroupHandlersTest, ToolsWaitForEachOthersListingsButAConsumerDoesNot) {
     for (auto& each : resources) each.resource_type = 4;  // the defaults of all brokers
     DescribeConfigsRequest describe;
     describe.resources = resources;
-    EXPECT_EQ(is_listing(describe, 1), count == 100);
+    EXPECT_EQ(listing_of(describe, 1),
+              count == 100 ? std::optional(ListingSource::zookeeper) : std::nullopt);
   }
 }
 

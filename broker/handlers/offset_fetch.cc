@@ -284,9 +284,10 @@ void handle(CallPtr call, Decoded<OffsetFetchRequest> decoded, ViewHolder& view,
   }
   if (!is_listing(all)) return fetch_from_groups(std::move(call), std::move(all), groups, access);
   Call& listing = *call;
-  listing.run_as_listing([call = std::move(call), all = std::move(all), &groups, access]() mutable {
+  Task begin = [call = std::move(call), all = std::move(all), &groups, access]() mutable {
     fetch_from_groups(std::move(call), std::move(all), groups, access);
-  });
+  };
+  listing.run_as_listing(ListingSource::broker, std::move(begin));
 }
 
 }  // namespace

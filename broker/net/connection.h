@@ -89,8 +89,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // --- Called by ConnectionCall.
   void on_outcome(std::shared_ptr<Exchange> exchange, Outcome outcome);
   void on_work_done(Duration took, Duration offloaded);
-  void on_listing(std::string_view client_id, Function<void(ListingQueue::Id)> begin) {
-    turns_.request_listing(lane_.listings, client_id, std::move(begin));
+  void on_listing(ListingQueue& queue, std::string_view client_id,
+                  Function<void(ListingQueue::Id)> begin) {
+    turns_.request_listing(queue, client_id, std::move(begin));
   }
   void on_hold(const Exchange& exchange);
   void on_allow(const Exchange& exchange);

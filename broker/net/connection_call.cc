@@ -13,8 +13,7 @@ void ConnectionCall::settle(Outcome outcome) {
   settled_ = true;
   EventLoop& loop = *exchange_->loop;
   // At shutdown a call can outlive its lane, but then the loop runs no task.
-  if (listing_ != 0)
-    loop.post([context = exchange_->context, id = listing_] { context->lane.listings.end(id); });
+  if (listings_ != nullptr) loop.post([queue = listings_, id = listing_] { queue->end(id); });
   if (loop.in_loop()) {
     if (auto connection = exchange_->connection.lock()) connection->on_outcome(exchange_, std::move(outcome));
     return;
@@ -32,15 +31,19 @@ void ConnectionCall::on_work_done(Duration took, Duration offloaded) {
 }
 
 // `work` owns this call, so `this` is valid until `work` has run or is destroyed.
-void ConnectionCall::run_as_listing(Task work) {
+void ConnectionCall::run_as_listing(ListingSource source, Task work) {
   const auto connection = exchange_->connection.lock();
   if (!connection) return;
-  connection->on_listing(client_id(), [this, work = std::move(work)](ListingQueue::Id id) mutable {
+  Lane& lane = exchange_->context->lane;
+  auto& queue = source == ListingSource::broker ? lane.broker_listings : lane.zookeeper_listings;
+  auto begin = [this, &queue, work = std::move(work)](ListingQueue::Id id) mutable {
+    listings_ = &queue;
     listing_ = id;
     Task owner = std::move(work);
     const bool has_given_up = loop().now() - arrived() > kHalfClosedWaitMax && has_peer_closed();
     if (!has_given_up && !exchange_->connection.expired()) owner();
-  });
+  };
+  connection->on_listing(queue, client_id(), std::move(begin));
 }
 
 void ConnectionCall::hold_next() {

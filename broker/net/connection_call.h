@@ -37,7 +37,7 @@ class ConnectionCall final : public Call {
   std::weak_ptr<const void> connection() override { return exchange_->context; }
   Task connection_closer() override;
   void on_work_done(Duration took, Duration offloaded) override;
-  void run_as_listing(Task work) override;
+  void run_as_listing(ListingSource source, Task work) override;
   void hold_next() override;
   void allow_next() override;
   void on_departure(Function<void(Departure)> told) override;
@@ -56,7 +56,9 @@ class ConnectionCall final : public Call {
 
   const std::shared_ptr<Exchange> exchange_;
   bool settled_ = false;
-  ListingQueue::Id listing_ = 0;  // 0 unless it has begun as a listing
+  // These are set once the call has begun as a listing.
+  ListingQueue* listings_ = nullptr;
+  ListingQueue::Id listing_ = 0;
 };
 
 }  // namespace quokka

@@ -73,7 +73,9 @@ class Lane {
   ResponseMeters response_meters;
   ClientAccounts accounts;
   HandshakeQueue handshakes{loop, server.handshake_pool};
-  ListingQueue listings{loop};
+  ListingQueue broker_listings{loop, ListingQueue::kWorkMax};
+  // If one of these hangs, the next would too. So the time only has to suffice for a large one.
+  ListingQueue zookeeper_listings{loop, Duration::seconds(2)};
   Duration offloaded;  // the total time of its connections' HeavyWork and TLS handshakes, which counts as the loop's own in idle_share()
   // Any thread. Measured about once a second.
   std::atomic<size_t> requests_waiting{0};   // arrived, but no handler has them yet

@@ -1,5 +1,6 @@
 #include "broker/net/listing_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quokka {
@@ -20,7 +21,7 @@ void ListingQueue::request_turn() {
 void ListingQueue::begin(Listing listing) {
   running_ = ++last_id_;
   charge_ = std::move(listing.charge);
-  timer_ = loop_.call_after(kExclusiveMax, [this] { release(); });
+  timer_ = loop_.call_after(exclusive_max_, [this] { release(); });
   const MonoTime began = loop_.now();
   listing.begin(running_);
   turn_ended_ = loop_.now();
@@ -30,7 +31,7 @@ void ListingQueue::begin(Listing listing) {
 void ListingQueue::end(Id id) {
   if (id != running_) return;
   loop_.cancel(timer_);
-  if (!waiting_.empty()) charge_(loop_.now() - turn_ended_);
+  if (!waiting_.empty()) charge_(std::min(loop_.now() - turn_ended_, kWorkMax));
   release();
 }
 

@@ -11,17 +11,16 @@ namespace quokka {
 
 // A listing is a read-only request whose work runs outside of turns: on the coordinator shards, the
 // coordination loop or a pool. Starting one is cheap, so turns alone would let hundreds of them
-// queue up ahead of appends and heartbeats. Here they wait in fair shares, and each begins in a
-// turn of the class `admin`, and that class pays for the time until the listing ends.
+// queue up ahead of appends and heartbeats. Here they wait in fair shares. Each begins in a turn of
+// the class `admin`, and that class pays for the time until the listing ends.
 //
 // A Lane owns it, and only that lane's loop calls it.
 class ListingQueue {
  public:
   using Id = uint64_t;  // never 0
 
-  // A listing that takes longer probably waits for a disk, a follower or ZooKeeper. It goes on, but
-  // no longer holds up the next one.
-  static constexpr Duration kExclusiveMax = Duration::millis(100);
+  // A listing that takes longer probably waits for a disk, a follower or ZooKeeper.
+  static constexpr Duration kWorkMax = Duration::millis(100);
 
   struct Listing {
     // It starts the work, after which end() must be called with the id.
@@ -31,13 +30,13 @@ class ListingQueue {
     Function<void(Duration)> charge;
   };
 
-  // The loop outlives it.
-  explicit ListingQueue(EventLoop& loop) : loop_(loop) {}
+  // The loop outlives it. After `exclusive_max` a listing goes on, but the next one begins too.
+  ListingQueue(EventLoop& loop, Duration exclusive_max)
+      : loop_(loop), exclusive_max_(exclusive_max) {}
 
   // A listing waits in proportion to `weight`, as a turn does to its cost.
   void add(int64_t weight, Listing listing);
-  // Never call it from within `begin`. It has no effect on a listing that has exceeded
-  // kExclusiveMax.
+  // Never call it from within `begin`. It has no effect after `exclusive_max`.
   void end(Id id);
 
  private:
@@ -46,6 +45,7 @@ class ListingQueue {
   void release();
 
   EventLoop& loop_;
+  const Duration exclusive_max_;
   TurnQueue waiting_;
   bool is_busy_ = false;  // A listing runs, or waits for its turn.
   Id last_id_ = 0;

@@ -42,7 +42,9 @@ class ListingQueueTest : public ::testing::Test {
       return call->answer(text_response(""));
     }
     Call& listing = *call;
-    listing.run_as_listing([this, call = std::move(call)]() mutable { begin(std::move(call)); });
+    const bool is_remote = call->client_id() == "zookeeper";
+    listing.run_as_listing(is_remote ? ListingSource::zookeeper : ListingSource::broker,
+                           [this, call = std::move(call)]() mutable { begin(std::move(call)); });
   }
   void begin(CallPtr call) {
     Loop& loop = call->loop();
@@ -89,7 +91,7 @@ TEST_F(ListingQueueTest, AStuckListingHoldsUpTheNextForALimitedTime) {
   const MonoTime start = server_.loops.at(0).now();
   for (int i = 0; i < 3; ++i) list("stuck");
   ASSERT_TRUE(eventually([&] { return begun().size() == 3; }));
-  EXPECT_GE(begun()[2].at - start, ListingQueue::kExclusiveMax + ListingQueue::kExclusiveMax);
+  EXPECT_GE(begun()[2].at - start, ListingQueue::kWorkMax + ListingQueue::kWorkMax);
 }
 
 TEST_F(ListingQueueTest, AResponseLetsTheNextListingBegin) {
@@ -109,6 +111,12 @@ TEST_F(ListingQueueTest, AClientWithOneConnectionDoesNotWaitForAStorm) {
   const ptrdiff_t before = std::ssize(begun());
   ASSERT_TRUE(list("single", "another tool").receive_frame());
   EXPECT_LT(position("single") - before, 15);
+}
+
+TEST_F(ListingQueueTest, ListingsThatWaitForZooKeeperDoNotHoldUpTheOthers) {
+  for (int i = 0; i < 5; ++i) list("stuck", "zookeeper");
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(list("quick").receive_frame());
+  EXPECT_LT(begun().size(), 25U);
 }
 
 TEST_F(ListingQueueTest, TheListingOfAClientThatHasLeftIsDropped) {

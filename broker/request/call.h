@@ -62,6 +62,10 @@ inline constexpr std::string_view kControllerMustRetry = "the controller must re
 inline constexpr std::string_view kMetadataIsStale = "this broker is isolated, so the client must ask another one for metadata";
 inline constexpr std::string_view kRequestMayBeLate = "its request may be a late copy, so a client that still waits must repeat it on a new connection";
 
+// Where a listing reads. Each source has its own queue, so that an outage of ZooKeeper does not
+// delay the listings that work without it.
+enum class ListingSource : uint8_t { broker, zookeeper };
+
 class AppendQueue;
 class FetchMemory;
 
@@ -108,10 +112,10 @@ class Call {
   }
   void set_work_account(Function<void(Duration)> account) { work_account_ = std::move(account); }
 
-  // Runs `work` on the connection's loop, when no other listing is in progress there. `work` must
-  // own this call, and must only read. It is dropped if the client has left (kHalfClosedWaitMax).
-  // The connection's own loop only, once a call.
-  virtual void run_as_listing(Task work) { work(); }
+  // Runs `work` on the connection's loop, when no other listing of that source is in progress
+  // there. `work` must own this call, and must only read. It is dropped if the client has left
+  // (kHalfClosedWaitMax). The connection's own loop only, once a call.
+  virtual void run_as_listing(ListingSource /*source*/, Task work) { work(); }
 
   // A produce that must wait before it appends (verification of a transaction) holds what is behind it on its connection: hold_next within
   // on_call, allow_next on any thread once it has appended. Its answer allows as well.

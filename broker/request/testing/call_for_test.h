@@ -41,7 +41,7 @@ struct CallOutcome {
   Duration throttled;                 // for how long the connection would be muted
   size_t memory = 0, memory_max = SIZE_MAX;  // beyond the frame
   bool holds_next = false;
-  bool is_listing = false;
+  std::optional<ListingSource> listing;
   bool has_peer_closed = false;
   std::shared_ptr<ConnectionForTest> connection = std::make_shared<ConnectionForTest>();
   bool is_done() const { return body || answered_nothing || closed; }
@@ -80,8 +80,8 @@ class CallForTest final : public Call {
     return [outcome = outcome_] { outcome->closed = "closed later"; };
   }
   bool has_peer_closed() const override { return outcome_->has_peer_closed; }
-  void run_as_listing(Task work) override {
-    outcome_->is_listing = true;
+  void run_as_listing(ListingSource source, Task work) override {
+    outcome_->listing = source;
     work();
   }
   void hold_next() override { outcome_->holds_next = true; }
