@@ -605,8 +605,13 @@ TEST(DownConversion, BatchesWithoutRecordsForTheClientDoNotEndTheWaitOfAFetch) {
   EXPECT_EQ(kept(stored), std::ssize(stored));
   stored.pop_back();
   EXPECT_EQ(kept(stored), 0);
-  // A fetch begins within such a batch if compaction has removed its last records.
-  EXPECT_EQ(kept(batch, Offset(1)), 0);
+
+  BatchBuilder compacted({});
+  for (const int64_t offset : {0, 4, 6}) compacted.add_at(Offset(offset), 1, std::nullopt, std::nullopt);
+  compacted.set_last_offset(Offset(9));
+  stored = compacted.build();
+  EXPECT_EQ(kept(stored, Offset(6)), std::ssize(stored));
+  EXPECT_EQ(kept(stored, Offset(7)), 0);
 }
 
 TEST_F(RecordHandlersTest, AnOldClientGetsTheSameConvertedRecordsFromAColdDisk) {

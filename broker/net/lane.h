@@ -74,7 +74,7 @@ class Lane {
   ClientAccounts accounts;
   HandshakeQueue handshakes{loop, server.handshake_pool};
   ListingQueue broker_listings{loop, ListingQueue::kWorkMax};
-  // If one of these hangs, the next would too. So the time only has to suffice for a large one.
+  // An early start gains nothing while ZooKeeper is down, so this limit exceeds a large listing.
   ListingQueue zookeeper_listings{loop, Duration::seconds(2)};
   Duration offloaded;  // the total time of its connections' HeavyWork and TLS handshakes, which counts as the loop's own in idle_share()
   // Any thread. Measured about once a second.

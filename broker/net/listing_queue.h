@@ -19,7 +19,7 @@ class ListingQueue {
  public:
   using Id = uint64_t;  // never 0
 
-  // A listing that takes longer probably waits for a disk, a follower or ZooKeeper.
+  // A longer listing probably waits for a disk or a server, so its client pays at most this much.
   static constexpr Duration kWorkMax = Duration::millis(100);
 
   struct Listing {

@@ -112,8 +112,8 @@ class Call {
   }
   void set_work_account(Function<void(Duration)> account) { work_account_ = std::move(account); }
 
-  // Runs `work` on the connection's loop, when no other listing of that source is in progress
-  // there. `work` must own this call, and must only read. It is dropped if the client has left
+  // Runs `work` on the connection's loop, after it has waited in that loop's ListingQueue for the
+  // source. `work` must own this call, and must only read. It is dropped if the client has left
   // (kHalfClosedWaitMax). The connection's own loop only, once a call.
   virtual void run_as_listing(ListingSource /*source*/, Task work) { work(); }
 
