@@ -53,9 +53,12 @@ TEST_P(ConsumerProtocolMixedTest, AGroupIsThereAgainAfterAKafkaBrokerCoordinated
 
   ASSERT_NO_FATAL_FAILURE(move_to({1, 2}));
   // They were not told that the Kafka broker does not coordinate them any more: it does not look.
-  a.connect_anew();
-  b.connect_anew();
-  EXPECT_TRUE(eventually(client_timeout_ms, [&] { return a.beat() == ErrorCode::NONE && b.beat() == ErrorCode::NONE; }));
+  // A broker can still name it for a moment, so each attempt looks up the coordinator again.
+  EXPECT_TRUE(eventually(client_timeout_ms, [&] {
+    a.connect_anew();
+    b.connect_anew();
+    return a.beat() == ErrorCode::NONE && b.beat() == ErrorCode::NONE;
+  }));
   EXPECT_EQ(a.epoch(), epoch_of_a);
   EXPECT_EQ(b.epoch(), epoch_of_b);
   EXPECT_EQ(a.owned(), of_a);
