@@ -12,6 +12,7 @@ namespace {
 
 // The test server treats Metadata as a listing.
 constexpr int16_t kProduce = 0, kListing = 3;
+constexpr int64_t kListingMicros = 2000;
 
 void use_loop(const Loop& loop, Duration time) {
   for (const MonoTime end = loop.now() + time; loop.now() < end;) {
@@ -38,7 +39,10 @@ class ListingQueueTest : public ::testing::Test {
   void handle(CallPtr call) {
     if (call->api_key() == kProduce) {
       use_loop(call->loop(), Duration::micros(200));
-      if (body_text(*call) == "last") listings_before_last_produce_ = std::ssize(begun());
+      if (body_text(*call) == "last") {
+        const MutexLock lock(mutex_);
+        begun_.push_back({"last produce", call->loop().now()});
+      }
       return call->answer(text_response(""));
     }
     Call& listing = *call;
@@ -53,7 +57,7 @@ class ListingQueueTest : public ::testing::Test {
     begun_.push_back({name, loop.now()});
     if (name == "stuck") return stuck_.push_back(std::move(call));
     loop.post([call = std::move(call)] {
-      use_loop(call->loop(), Duration::millis(2));
+      use_loop(call->loop(), Duration::micros(kListingMicros));
       call->answer(text_response(""));
     });
   }
@@ -81,7 +85,6 @@ class ListingQueueTest : public ::testing::Test {
 
   Mutex mutex_;
   std::vector<Begun> begun_ GUARDED_BY(mutex_);
-  std::atomic<ptrdiff_t> listings_before_last_produce_{-1};
   TestServer server_{{}, [this](CallPtr call) { handle(std::move(call)); }, 1};
   std::vector<CallPtr> stuck_;
   std::deque<RawClient> clients_;
@@ -134,16 +137,21 @@ TEST_F(ListingQueueTest, AProducerKeepsItsShareOfTheLoopBesideListings) {
   RawClient& producer = connect();
   producer.send(request(kProduce, 1, 1, ""));
   ASSERT_TRUE(producer.receive_frame());
+  MonoTime released;
   while_loop_is_blocked([&] {
     for (size_t i = 0; i < 1000; ++i) clients_[i % 10].send(request(kListing, 1, 1, "storm"));
     std::string requests;
     for (int i = 0; i < 1000; ++i) requests += request(kProduce, 1, 1, "");
     producer.send(requests + request(kProduce, 1, 1, "last"));
+    released = server_.loops.at(0).now();
   });
-  ASSERT_TRUE(eventually([&] { return listings_before_last_produce_ >= 0; }));
-  // The producer needs 200 ms, and has twice the share of the listings. That makes 50 of them,
-  // and over 300 if their time is not charged.
-  EXPECT_LT(listings_before_last_produce_, 180);
+  ASSERT_TRUE(
+      eventually([&] { return std::ranges::contains(begun(), "last produce", &Begun::name); }));
+  // The producer has twice the share of the listings, so they get at most a third of the time.
+  // They get over two thirds if it is not charged. Their number varies with the CPU's speed.
+  const ptrdiff_t last = position("last produce");
+  const Duration elapsed = begun()[last].at - released;
+  EXPECT_LT(Duration::micros(2 * (last - 10) * kListingMicros), elapsed);
 }
 
 }  // namespace
