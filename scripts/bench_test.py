@@ -10,6 +10,7 @@ import threading
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from benchmark.copiers import has_all
 from benchmark.delay_proxy import DelayProxy
@@ -21,7 +22,7 @@ from benchmark.report import plot, tables
 from benchmark.results import Results, Row, advantage
 from benchmark.rules import WarmUpStep, is_sustained, is_warm
 from benchmark.servers import BenchError
-from benchmark.systems import kafka_systems
+from benchmark.systems import System, java_version, kafka_systems
 from benchmark.workloads import CPU, MEGABYTES, all_workloads
 from benchmark.write_probe import PartitionState, WriteProbe, crc32c
 
@@ -123,6 +124,17 @@ class FilesTest(unittest.TestCase):
         self.assertEqual(found, [("Kafka 3.8.0", False), ("Kafka 4.4.0", True)])
         self.assertEqual(kafka_systems(trees[:1])[0].name, "Kafka")
         self.assertRaises(BenchError, kafka_systems, [self.folder])
+
+    def test_the_reported_java_is_the_one_that_runs_kafka(self):
+        self.enterContext(mock.patch.dict(os.environ, JAVA_HOME=str(self.folder)))
+        self.assertRaisesRegex(BenchError, "set JAVA_HOME", java_version)
+        java = self.folder / "bin/java"
+        java.parent.mkdir()
+        java.write_text("#!/bin/sh\necho 'openjdk version \"21.0.4\" 2024-07-16 LTS' >&2\n")
+        java.chmod(0o755)
+        self.assertEqual(java_version(), "21.0.4")
+        kafka = System("Kafka", self.folder, "3.9.1")
+        self.assertEqual(kafka.start_command(self.folder / "server.properties")[0], str(java))
 
 
 class ScriptedBroker(socketserver.StreamRequestHandler):

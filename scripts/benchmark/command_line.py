@@ -33,6 +33,7 @@ from .systems import (
     QUOKKA,
     TOOLS,
     System,
+    java_version,
     kafka_systems,
     lay_out_kafka,
 )
@@ -138,7 +139,9 @@ def chosen_mirror_maker(options: argparse.Namespace, remarks: dict[str, str]) ->
             found = lay_out_mirror_maker()
         except BenchError as error:
             problem = " ".join(str(error).split())[:500]
-    remarks["MirrorMaker 2"] = found.kafka_release if found else f"not measured: {problem}"
+    remarks["MirrorMaker 2"] = (
+        f"{found.kafka_release} on Java {java_version()}" if found else f"not measured: {problem}"
+    )
     return found
 
 
@@ -164,12 +167,12 @@ def conditions(options: argparse.Namespace, systems: list[System]) -> dict[str, 
     words += ["--programs ..."] if options.programs != PROGRAMS else []
     words += [f"--{name} {getattr(options, name.replace('-', '_'))}" for name, *_ in NUMBER_OPTIONS]
     words += [f"--workloads {options.workloads}"] if options.workloads else []
-    releases = [system.kafka_release for system in systems if system.is_kafka]
+    releases = " and ".join(system.kafka_release for system in systems if system.is_kafka)
     return {
         "machine": f"{os.cpu_count()} CPUs ({next(models, platform.machine())}), "
         f"Linux {platform.release()}, TCP congestion control {congestion}",
         "commit": commit.strip() or "unknown",
-        "Kafka": " and ".join(releases) or "not measured",
+        "Kafka": f"{releases} on Java {java_version()}" if releases else "not measured",
         "command": " ".join(words),
         "date": time.strftime("%Y-%m-%d"),
     }

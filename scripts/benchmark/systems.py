@@ -1,5 +1,6 @@
 """The systems that are compared, and the commands that start their brokers."""
 
+import os
 import re
 import subprocess
 from dataclasses import dataclass
@@ -17,6 +18,25 @@ KAFKA_JAVA_OPTIONS = (
     "-server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 "
     "-XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15 -Djava.awt.headless=true"
 )
+
+
+def java_program() -> str:
+    """Returns the java that Kafka's own scripts choose, so that all releases run on the same."""
+    home = os.environ.get("JAVA_HOME")
+    return f"{home}/bin/java" if home else "java"
+
+
+def java_version() -> str:
+    command = [java_program(), "-version"]
+    try:
+        printed = subprocess.run(command, check=False, capture_output=True, text=True).stderr
+    except OSError as error:
+        raise BenchError(
+            f"cannot run {command[0]} for Kafka: {error.strerror}. "
+            "Install Java, or set JAVA_HOME to the directory of a JDK."
+        ) from None
+    match = re.search(r'version "(.+?)"', printed)
+    return match[1] if match else "of an unknown version"
 
 
 @dataclass(frozen=True)
@@ -41,7 +61,7 @@ class System:
 
     def java(self, *words: str) -> list[str]:
         logging = f"-Dlog4j.configuration=file:{self.directory}/config/log4j.properties"
-        return ["java", logging, "-cp", f"{self.directory}/libs/*", *words]
+        return [java_program(), logging, "-cp", f"{self.directory}/libs/*", *words]
 
     def start_command(self, properties: Path) -> list[str]:
         if not self.is_kafka:
