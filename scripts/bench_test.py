@@ -135,6 +135,8 @@ class FilesTest(unittest.TestCase):
         self.assertEqual(java_version(), "21.0.4")
         kafka = System("Kafka", self.folder, "3.9.1")
         self.assertEqual(kafka.start_command(self.folder / "server.properties")[0], str(java))
+        java.write_text("#!/bin/sh\necho Too small maximum heap; exit 1\n")
+        self.assertRaisesRegex(BenchError, "Too small maximum heap", java_version)
 
 
 class ScriptedBroker(socketserver.StreamRequestHandler):

@@ -27,15 +27,22 @@ def java_program() -> str:
 
 
 def java_version() -> str:
-    command = [java_program(), "-version"]
+    """Returns the version of the Java that runs Kafka. Fails if that Java does not start."""
+    program = java_program()
+    source = "JAVA_HOME" if os.environ.get("JAVA_HOME") else "the PATH"
     try:
-        printed = subprocess.run(command, check=False, capture_output=True, text=True).stderr
+        done = subprocess.run(
+            [program, "-version"], check=False, capture_output=True, text=True, errors="replace"
+        )
     except OSError as error:
         raise BenchError(
-            f"cannot run {command[0]} for Kafka: {error.strerror}. "
-            "Install Java, or set JAVA_HOME to the directory of a JDK."
+            f"cannot run '{program}' from {source}: {error.strerror}. "
+            "Kafka needs it, so set JAVA_HOME to the directory of a JDK."
         ) from None
-    match = re.search(r'version "(.+?)"', printed)
+    printed = (done.stderr + done.stdout).strip()
+    if done.returncode != 0:
+        raise BenchError(f"'{program} -version' from {source} has failed: {printed}")
+    match = re.search(r'^\S+ version "(.+?)"', printed, re.MULTILINE)
     return match[1] if match else "of an unknown version"
 
 
