@@ -147,8 +147,10 @@ TEST_F(ListingQueueTest, AProducerKeepsItsShareOfTheLoopBesideListings) {
   });
   ASSERT_TRUE(
       eventually([&] { return std::ranges::contains(begun(), "last produce", &Begun::name); }));
-  // The producer has twice the share of the listings, so they get at most a third of the time.
-  // They get over two thirds if it is not charged. Their number varies with the CPU's speed.
+  // The scheduler gives produce requests twice as much of the loop's time as listings. Listings
+  // should therefore use about a third of the elapsed time, and the test allows up to half. If
+  // ListingQueue did not report their duration to the scheduler, they would use about two thirds.
+  // The ten listings that opened the connections ran before the measurement, and do not count.
   const ptrdiff_t last = position("last produce");
   const Duration elapsed = begun()[last].at - released;
   EXPECT_LT(Duration::micros(2 * (last - 10) * kListingMicros), elapsed);

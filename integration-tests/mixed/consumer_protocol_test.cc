@@ -53,7 +53,7 @@ TEST_P(ConsumerProtocolMixedTest, AGroupIsThereAgainAfterAKafkaBrokerCoordinated
 
   ASSERT_NO_FATAL_FAILURE(move_to({1, 2}));
   // They were not told that the Kafka broker does not coordinate them any more: it does not look.
-  // A broker can still name it for a moment, so each attempt looks up the coordinator again.
+  // FindCoordinator can briefly still return the Kafka broker, so each attempt repeats the lookup.
   EXPECT_TRUE(eventually(client_timeout_ms, [&] {
     a.connect_anew();
     b.connect_anew();

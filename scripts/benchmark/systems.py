@@ -21,7 +21,7 @@ KAFKA_JAVA_OPTIONS = (
 
 
 def java_program() -> str:
-    """Returns the java that Kafka's own scripts choose, so that all releases run on the same."""
+    """Returns the java of JAVA_HOME, or else of the PATH, as kafka-run-class.sh does."""
     home = os.environ.get("JAVA_HOME")
     return f"{home}/bin/java" if home else "java"
 
