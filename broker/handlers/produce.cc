@@ -340,6 +340,8 @@ void Produce::on_verified(const std::vector<size_t>& places, const std::vector<E
   for (size_t i = 0; i < places.size(); ++i) {
     ErrorCode error = errors[i];
     if (error == ErrorCode::TRANSACTION_ABORTABLE && version_ < 11) error = ErrorCode::INVALID_TXN_STATE;
+    // The client resends this batch, and the verification of the one behind it may succeed.
+    if (error == ErrorCode::NOT_ENOUGH_REPLICAS) remember_early(outcomes_[places[i]]);
     if (error != ErrorCode::NONE) fail(outcomes_[places[i]], error);
   }
   append_all();
@@ -615,7 +617,7 @@ void Produce::answer() {
     Call* const call = call_.get();
     const CallPtr owner = finish_call();
     if (is_late) return call->close(kRequestMayBeLate);
-    if (has_forgotten_rejection_) return call->close("too many idempotent producers write to partitions that this broker does not have");
+    if (has_forgotten_rejection_) return call->close("too many idempotent producers write to partitions that this broker does not have, or in transactions that it cannot verify");
     for (const Outcome& outcome : outcomes_) {
       if (outcome.error != ErrorCode::NONE)
         return call->close("a produce with acks=0 to " + std::string(outcome.topic) + "-" + std::to_string(outcome.partition.value) +

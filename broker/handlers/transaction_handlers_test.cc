@@ -84,14 +84,27 @@ class TransactionHandlersTest : public testing::Test {
     cluster_.loop.run_ready();
     return call.outcome().file_bytes;
   }
-  ErrorCode produce(std::optional<std::string_view> transactional_id) {
-    OneBatchRequest sent("orders", -1, batch(0, 0));
+  ErrorCode produce(std::optional<std::string_view> transactional_id, int32_t sequence = 0) {
+    OneBatchRequest sent("orders", -1, batch(0, sequence));
     sent.request.transactional_id = transactional_id;
-    return broker_->ask<ProduceResponse>(handle_produce, sent.request, 9)->response.responses[0].partition_responses[0].error_code;
+    CallUnderTest call(cluster_.loop, sent.request, 9);
+    call.outcome().connection = connection_;
+    handle_produce(*broker_->services, call.take());
+    cluster_.loop.run_ready();
+    return call.answer<ProduceResponse>()->response.responses[0].partition_responses[0].error_code;
+  }
+  // Turning the verification off stands for a coordinator that responds again.
+  void expect_resend_in_order_after_failed_verification(int32_t first) {
+    ASSERT_EQ(produce("t", first), ErrorCode::NOT_ENOUGH_REPLICAS);
+    broker_->verifier->enable(false);
+    EXPECT_EQ(produce("t", first + 1), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    EXPECT_EQ(produce("t", first), ErrorCode::NONE);
+    EXPECT_EQ(produce("t", first + 1), ErrorCode::NONE);
   }
 
   RunnerCluster cluster_;
   std::unique_ptr<BrokerForTest> broker_;
+  std::shared_ptr<ConnectionForTest> connection_ = std::make_shared<ConnectionForTest>();
 };
 
 TEST_F(TransactionHandlersTest, A7ReadCommittedEndsWhereTheOpenTransactionBegins) {
@@ -183,6 +196,16 @@ TEST_F(TransactionHandlersTest, TheCoordinatorIsAskedWhileVerificationIsEnabled)
   EXPECT_EQ(mark(0, 3, true), ErrorCode::NONE);
   broker_->verifier->enable(true);
   EXPECT_EQ(produce("t"), ErrorCode::NOT_ENOUGH_REPLICAS);
+}
+
+TEST_F(TransactionHandlersTest, ABatchBehindAFailedVerificationGetsARetriableError) {
+  append(0, 0);
+  ASSERT_EQ(mark(0, 3, true), ErrorCode::NONE);
+  expect_resend_in_order_after_failed_verification(1);
+}
+
+TEST_F(TransactionHandlersTest, ANewProducersBatchDoesNotOvertakeAFailedVerification) {
+  expect_resend_in_order_after_failed_verification(0);
 }
 
 }  // namespace

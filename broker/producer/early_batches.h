@@ -1,4 +1,4 @@
-// Remembers idempotent batches that arrived before the broker had their partition. PURE.
+// Remembers idempotent batches that were rejected before they reached their partition. PURE.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,8 @@ namespace quokka {
 // A client can learn of a new partition before its leader has created it. The first batch is then
 // rejected, and the second may find the partition. It would be appended as the first batch of an
 // unknown producer, and librdkafka would report both as delivered. This class keeps the rejected
-// batch until it can be passed to the RefusedBatches of the partition.
+// batch until it can be passed to the RefusedBatches of the partition. It also keeps a batch that
+// was rejected because the transaction coordinator could not verify it yet.
 //
 // The AppendQueue of an event loop owns it, and only that loop calls it.
 class EarlyBatches {
