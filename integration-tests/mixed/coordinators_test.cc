@@ -194,6 +194,9 @@ Values copy(RdKafka::KafkaConsumer& consumer, TransactionalClient& producer, con
     if (message->err() == RdKafka::ERR_NO_ERROR) {
       copied.emplace_back(static_cast<const char*>(message->payload()), message->len());
       producer.send(to, message->partition(), copied.back());
+      // If a Kafka broker rejects a batch during a leader or coordinator change, a batch in flight behind it gets OUT_OF_ORDER_SEQUENCE_NUMBER,
+      // and librdkafka fails the transaction. The test therefore has only one batch in flight.
+      producer.flush();
     }
     return copied.size() == count;
   });
@@ -252,7 +255,6 @@ TEST_P(CoordinatorsTest, AnOpenTransactionOutlivesItsCoordinators) {
     producer.begin();
     Values values = copy(*consumer, producer, "out", copied_at_once);
     ASSERT_EQ(values.size(), copied_at_once);
-    producer.flush();
     // The group's coordinator hands over what it knows of the transaction; that of the transaction finds one to which more comes.
     const bool sent_before = step.topic == kOffsetsTopic;
     if (sent_before) producer.send_offsets(*consumer);
