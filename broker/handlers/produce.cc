@@ -14,7 +14,7 @@
 // confirm it now, the answer is NOT_ENOUGH_REPLICAS, and every client tries again.
 //
 // Better than Kafka: null records are answered INVALID_REQUEST instead of never; batches that an idempotent producer sent behind one that was refused
-// for the moment are refused alike instead of out of order (refused_batches.h).
+// for the moment get a retriable error instead of OUT_OF_ORDER_SEQUENCE_NUMBER (refused_batches.h).
 #include <algorithm>
 #include <boost/container/small_vector.hpp>
 #include <memory>
@@ -340,7 +340,7 @@ void Produce::on_verified(const std::vector<size_t>& places, const std::vector<E
   for (size_t i = 0; i < places.size(); ++i) {
     ErrorCode error = errors[i];
     if (error == ErrorCode::TRANSACTION_ABORTABLE && version_ < 11) error = ErrorCode::INVALID_TXN_STATE;
-    // The client resends this batch, and the verification of the one behind it may succeed.
+    // The next batch may pass its verification, and must not get OUT_OF_ORDER_SEQUENCE_NUMBER.
     if (error == ErrorCode::NOT_ENOUGH_REPLICAS) remember_early(outcomes_[places[i]]);
     if (error != ErrorCode::NONE) fail(outcomes_[places[i]], error);
   }
@@ -617,7 +617,7 @@ void Produce::answer() {
     Call* const call = call_.get();
     const CallPtr owner = finish_call();
     if (is_late) return call->close(kRequestMayBeLate);
-    if (has_forgotten_rejection_) return call->close("too many idempotent producers write to partitions that this broker does not have, or in transactions that it cannot verify");
+    if (has_forgotten_rejection_) return call->close("too many batches were rejected for a missing partition or an unverified transaction");
     for (const Outcome& outcome : outcomes_) {
       if (outcome.error != ErrorCode::NONE)
         return call->close("a produce with acks=0 to " + std::string(outcome.topic) + "-" + std::to_string(outcome.partition.value) +

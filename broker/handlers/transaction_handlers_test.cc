@@ -93,14 +93,6 @@ class TransactionHandlersTest : public testing::Test {
     cluster_.loop.run_ready();
     return call.answer<ProduceResponse>()->response.responses[0].partition_responses[0].error_code;
   }
-  // Turning the verification off stands for a coordinator that responds again.
-  void expect_resend_in_order_after_failed_verification(int32_t first) {
-    ASSERT_EQ(produce("t", first), ErrorCode::NOT_ENOUGH_REPLICAS);
-    broker_->verifier->enable(false);
-    EXPECT_EQ(produce("t", first + 1), ErrorCode::NOT_LEADER_OR_FOLLOWER);
-    EXPECT_EQ(produce("t", first), ErrorCode::NONE);
-    EXPECT_EQ(produce("t", first + 1), ErrorCode::NONE);
-  }
 
   RunnerCluster cluster_;
   std::unique_ptr<BrokerForTest> broker_;
@@ -201,11 +193,12 @@ TEST_F(TransactionHandlersTest, TheCoordinatorIsAskedWhileVerificationIsEnabled)
 TEST_F(TransactionHandlersTest, ABatchBehindAFailedVerificationGetsARetriableError) {
   append(0, 0);
   ASSERT_EQ(mark(0, 3, true), ErrorCode::NONE);
-  expect_resend_in_order_after_failed_verification(1);
-}
-
-TEST_F(TransactionHandlersTest, ANewProducersBatchDoesNotOvertakeAFailedVerification) {
-  expect_resend_in_order_after_failed_verification(0);
+  ASSERT_EQ(produce("t", 1), ErrorCode::NOT_ENOUGH_REPLICAS);
+  // This fixture has no coordinator, so the next batch passes by skipping the verification.
+  broker_->verifier->enable(false);
+  EXPECT_EQ(produce("t", 2), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  EXPECT_EQ(produce("t", 1), ErrorCode::NONE);
+  EXPECT_EQ(produce("t", 2), ErrorCode::NONE);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Keeps an idempotent producer's batches in order after a retriable error. A producer has up to five batches in flight. The later ones get the same
-// error, until the rejected batch is resent or replicated from another leader.
+// Keeps an idempotent producer's batches in order after a retriable error. A producer has up to five batches in flight. The later ones get a
+// retriable error too, until the rejected batch is resent or replicated from another leader.
 //
 // Otherwise a known producer would get OUT_OF_ORDER_SEQUENCE_NUMBER. librdkafka then bumps its epoch and resends all unacknowledged batches, which
 // can duplicate them. For an unknown producer, which has no state in the log, the later batch would be appended and the rejected one lost. Pure.

@@ -73,6 +73,17 @@ TEST_F(TransactionVerifierTest, TheCoordinatorIsAskedAndItsWordGoesToTheRightPar
   EXPECT_EQ(told_, (std::vector<std::vector<ErrorCode>>{{ErrorCode::INVALID_PRODUCER_EPOCH, ErrorCode::TRANSACTION_ABORTABLE, ErrorCode::NONE}}));
 }
 
+TEST_F(TransactionVerifierTest, APartitionThatTheCoordinatorDoesNotKnowYetIsRetried) {
+  coordinate(2);
+  verify();
+  leader_.expect<AddPartitionsToTxnRequest>();
+  const std::vector<AnsweredPartition> of_a{{PartitionIndex(0), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION}};
+  const std::vector<AnsweredPartition> of_b{{PartitionIndex(0), ErrorCode::OPERATION_NOT_ATTEMPTED},
+                                            {PartitionIndex(1), ErrorCode::OPERATION_NOT_ATTEMPTED}};
+  answer(ErrorCode::NONE, {{"a", of_a}, {"b", of_b}});
+  EXPECT_EQ(told_.back(), all(ErrorCode::NOT_ENOUGH_REPLICAS));
+}
+
 TEST_F(TransactionVerifierTest, WhatMayBeTriedAgainIsSaidSoThatEveryClientDoes) {
   coordinate(2);
   for (ErrorCode error : {ErrorCode::NOT_COORDINATOR, ErrorCode::COORDINATOR_LOAD_IN_PROGRESS, ErrorCode::COORDINATOR_NOT_AVAILABLE}) {

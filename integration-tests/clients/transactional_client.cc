@@ -42,7 +42,7 @@ void TransactionalClient::begin() { require(producer_->begin_transaction(), "beg
 void TransactionalClient::send(const std::string& topic, int32_t partition, const std::string& value, const std::string& key) {
   const RdKafka::ErrorCode error = producer_->produce(topic, partition, RdKafka::Producer::RK_MSG_COPY, const_cast<char*>(value.data()), value.size(),
                                                       key.empty() ? nullptr : key.data(), key.size(), 0, nullptr, nullptr);
-  // produce() does not say why a transaction has failed. In that state, begin_transaction() only returns the cause.
+  // produce() does not say why a transaction has failed, but begin_transaction() does.
   if (error == RdKafka::ERR__STATE) require(producer_->begin_transaction(), "sending to " + topic);
   if (error != RdKafka::ERR_NO_ERROR) throw std::runtime_error("sending to " + topic + ": " + RdKafka::err2str(error));
 }

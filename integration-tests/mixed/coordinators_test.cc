@@ -194,8 +194,9 @@ Values copy(RdKafka::KafkaConsumer& consumer, TransactionalClient& producer, con
     if (message->err() == RdKafka::ERR_NO_ERROR) {
       copied.emplace_back(static_cast<const char*>(message->payload()), message->len());
       producer.send(to, message->partition(), copied.back());
-      // If a Kafka broker rejects a batch during a leader or coordinator change, a batch in flight behind it gets OUT_OF_ORDER_SEQUENCE_NUMBER,
-      // and librdkafka fails the transaction. The test therefore has only one batch in flight.
+      // If a Kafka broker rejects a batch during a leader or coordinator change, a batch in flight
+      // behind it gets OUT_OF_ORDER_SEQUENCE_NUMBER, and librdkafka fails the transaction. The test
+      // therefore has only one batch in flight.
       producer.flush();
     }
     return copied.size() == count;
