@@ -19,7 +19,7 @@ class RefusedBatches {
  public:
   // A full table cannot record rejections. For kKept after that, an unknown producer without an entry is rejected once, except at sequence 0.
   static constexpr size_t kProducersMax = 10'000;
-  // For this time, the batches behind a rejected one get its error. A producer that has not resent it by then may have given it up.
+  // For this time, the batches behind a rejected one get a retriable error. A producer that has not resent it by then may have given it up.
   static constexpr Duration kRemembered = Duration::seconds(30);
   // How long an entry is kept. librdkafka waits for a response for at most 300 s (socket.timeout.ms). It can send a later batch until the rejection
   // arrives, and that batch can be delayed for as long again.

@@ -17,8 +17,8 @@ using Topic = AddPartitionsToTxnRequest::AddPartitionsToTxnTopic;
 ErrorCode to_client(ErrorCode error) {
   switch (error) {
     case ErrorCode::PRODUCER_FENCED: return ErrorCode::INVALID_PRODUCER_EPOCH;
-    // If the coordinator does not know a partition of this leader, one of them has stale metadata.
-    // The coordinator then returns OPERATION_NOT_ATTEMPTED for the request's other partitions.
+    // This broker leads the partition, so either it or the coordinator has stale metadata. The
+    // coordinator then returns OPERATION_NOT_ATTEMPTED for the request's other partitions.
     case ErrorCode::UNKNOWN_TOPIC_OR_PARTITION:
     case ErrorCode::OPERATION_NOT_ATTEMPTED:
     case ErrorCode::CONCURRENT_TRANSACTIONS:

@@ -31,25 +31,28 @@ TEST(FailedVerificationTest, ATransactionWithSeveralBatchesInFlightCommits) {
   };
   LocalCluster cluster(options);
   const std::string bootstrap = cluster.address(kLeader);
-  // The partition must keep its first leader, because a new one waits for a missing batch anyway.
+  // The partition must keep its first leader. A later leader returns a retriable error for any gap
+  // in the sequence numbers, whether or not it remembers the failed verification.
   KafkaAdmin(bootstrap).create_topic_and_wait("ledger", 2, 1);
   ClusterZnodes znodes(cluster.zookeeper_connect());
   const int32_t partition = replicas_of(znodes, "ledger").at(0).front() == kLeader ? 0 : 1;
   TransactionalClient producer(bootstrap, "writer", {{"batch.num.messages", "1"}});
   ASSERT_TRUE(move_leader(znodes, bootstrap, {"__transaction_state", PartitionIndex(0)},
                           {kCoordinator, kLeader}, client_timeout_ms));
-  producer.begin();
-  producer.send("ledger", partition, "earlier");
-  producer.commit();
 
-  // The leader's next request to the coordinator times out, and the one after it succeeds.
+  // The leader's first request to the coordinator times out, and its second one succeeds. It sends
+  // none until it has learned that the coordinator has moved, so the transaction is repeated.
   proxy->hold_next(static_cast<int16_t>(ApiKey::ADD_PARTITIONS_TO_TXN), "txn-verification");
-  producer.begin();
-  for (const char* value : {"first", "second", "third"}) producer.send("ledger", partition, value);
-  producer.commit();
-
-  EXPECT_TRUE(eventually(client_timeout_ms, [&] { return proxy->was_given_up(); }));
-  const std::vector<std::string> values = {"earlier", "first", "second", "third"};
+  std::vector<std::string> values;
+  ASSERT_TRUE(eventually(client_timeout_ms, [&] {
+    producer.begin();
+    for (int batch = 0; batch < 3; ++batch) {
+      values.push_back(std::to_string(values.size()));
+      producer.send("ledger", partition, values.back());
+    }
+    producer.commit();
+    return proxy->was_given_up();
+  }));
   EXPECT_EQ(await_committed_values(bootstrap, "ledger", 2, values.size()), values);
 }
 
