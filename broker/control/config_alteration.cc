@@ -53,6 +53,12 @@ Properties hidden_settings(SettingsOf whose, const Properties& fixed, BrokerId s
   return hidden;
 }
 
+std::optional<TopicId> id_of_topic(const ViewHolder& holder, std::string_view name) {
+  const ClusterViewPtr view = holder.get();
+  const TopicView* topic = view->topic(name);
+  return topic == nullptr ? std::nullopt : std::optional(topic->id);
+}
+
 }  // namespace
 
 std::vector<Status> refuse_repeated(const std::vector<ConfigAlteration>& wanted) {
@@ -117,12 +123,18 @@ void ConfigAlterer::alter(const ConfigAlteration& wanted, bool check_only,
 void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
                                 Function<void(Status)> done) const {
   if (wanted.name.empty()) return done(invalid_request("Default topic resources are not allowed."));
-  if (parts_.view.get()->topic(wanted.name) == nullptr)
+  const std::optional<TopicId> id = id_of_topic(parts_.view, wanted.name);
+  if (!id)
     return done(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
                       "The topic '" + wanted.name + "' does not exist."});
-  const auto edit = [wanted, settings = parts_.configuration.get(), &kafka4 = parts_.kafka4,
-                     &tiering = parts_.tiering](
+  const auto edit = [wanted, id, &view = parts_.view, settings = parts_.configuration.get(),
+                     &kafka4 = parts_.kafka4, &tiering = parts_.tiering](
                         const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
+    // The read can wait for seconds, and a short retention must not reach the topic's successor.
+    const std::optional<TopicId> id_now = id_of_topic(view, wanted.name);
+    if (!id_now || are_different_ids(*id, *id_now))
+      return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+                   "The topic '" + wanted.name + "' was deleted while the request was waiting."};
     Result<Properties> overrides = changed(SettingsOf::topic, wanted, now);
     if (!overrides) return overrides.error();
     if (const Status valid = check_topic_overrides(*overrides, settings->sources); !valid)
@@ -208,7 +220,7 @@ void ConfigAlterer::alter_brokers(const ConfigAlteration& wanted, bool check_onl
     if (!topics) return done(topics.error());
     self.write_brokers(wanted, tiered_topics_in(*topics), check_only, std::move(done));
   };
-  parts_.store.load(znodes::ConfigType::topics, std::move(write));
+  parts_.store.load(parts_.session, znodes::ConfigType::topics, std::move(write));
 }
 
 void ConfigAlterer::write_brokers(const ConfigAlteration& wanted, const TieredTopics& tiered,

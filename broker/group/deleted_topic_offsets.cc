@@ -11,10 +11,6 @@ namespace {
 // How far the clock of a broker may be ahead of the clock of ZooKeeper.
 constexpr int64_t kClockSkewMaxMs = 60'000;
 
-bool are_different_ids(const TopicId& a, const TopicId& b) {
-  return !a.is_zero() && !b.is_zero() && a != b;
-}
-
 bool is_suspect(const ClusterView& view, const std::string& topic, const TopicId& committed_for) {
   const TopicView* known = view.topic(topic);
   return known == nullptr || are_different_ids(committed_for, known->id);

@@ -12,6 +12,7 @@
 #include "broker/request/gathering.h"
 #include "broker/security/audited_changes.h"
 #include "coord/configs/config_store.h"
+#include "coord/session/paced_session.h"
 #include "protocol/messages/alter_client_quotas.h"
 
 namespace quokka {
@@ -76,7 +77,7 @@ void respond_denied(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Err
 }
 
 void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coordination,
-            ZookeeperSession& session, ConfigStore& configs) {
+            PacedSession& session, ConfigStore& configs) {
   const auto request = request_of(std::move(call), std::move(decoded));
   coordination.post([request, &coordination, &session, &configs] {
     const auto gathering = Gathering::begin(coordination, [request] { answer(*request); });
@@ -94,15 +95,16 @@ void handle(CallPtr call, Decoded<AlterClientQuotasRequest> decoded, Loop& coord
       auto done = gathering->expect<Status>(
           [&outcome = alteration.outcome, request](Status status) { outcome = std::move(status); });
       const bool check_only = request->decoded.request.validate_only;
-      change_config_for(request->requester, session, *znode, edit, check_only,
-                        [&configs, znode = *znode, done = std::move(done)](Status status) mutable {
-                          // Read the quota back, so that it is in effect here before the response
-                          // is sent.
-                          configs.read(znode, [done = std::move(done), status = std::move(status)](
-                                                  const Result<znodes::ConfigMap>&) mutable {
-                            done(std::move(status));
-                          });
-                        });
+      change_config_for(
+          request->requester, session, *znode, edit, check_only,
+          [&session, &configs, znode = *znode, done = std::move(done)](Status status) mutable {
+            // Read the quota back, so that it is in effect here before the response
+            // is sent.
+            configs.read(
+                session, znode,
+                [done = std::move(done), status = std::move(status)](
+                    const Result<znodes::ConfigMap>&) mutable { done(std::move(status)); });
+          });
     }
     gathering->all_are_asked();
   });

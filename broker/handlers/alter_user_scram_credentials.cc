@@ -15,6 +15,7 @@
 #include "broker/security/audited_changes.h"
 #include "coord/configs/config_store.h"
 #include "coord/controller/runner.h"
+#include "coord/session/paced_session.h"
 #include "protocol/base/loop.h"
 #include "protocol/security/scram.h"
 
@@ -108,7 +109,7 @@ Result<znodes::ConfigMap> settings_after(const OfUser& user, const Result<znodes
 }
 
 void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded, const Access& access,
-            ControllerRunner& controller, Loop& coordination, ZookeeperSession& session,
+            ControllerRunner& controller, Loop& coordination, PacedSession& session,
             ConfigStore& configs) {
   const bool is_allowed = access.allows_cluster();
   auto request = std::make_shared<Request>(Request{requester_of(*call), std::move(call), {}});
@@ -136,11 +137,12 @@ void handle(CallPtr call, Decoded<AlterUserScramCredentialsRequest> decoded, con
             return settings_after(user, now);
           },
           false,
-          [&configs, entity, done = std::move(done)](Status status) mutable {
+          [&session, &configs, entity, done = std::move(done)](Status status) mutable {
             // Read the credential back, so that it is in effect here before the response is sent.
             configs.read(
-                entity, [done = std::move(done), status = std::move(status)](
-                            const Result<znodes::ConfigMap>&) mutable { done(std::move(status)); });
+                session, entity,
+                [done = std::move(done), status = std::move(status)](
+                    const Result<znodes::ConfigMap>&) mutable { done(std::move(status)); });
           });
     }
     gathering->all_are_asked();

@@ -84,6 +84,30 @@ TEST_F(ConfigHandlersTest, SingleSettingsOfATopicChange) {
       << "the others are gone";
 }
 
+TEST_F(ConfigHandlersTest, AWaitingChangeDoesNotReachARecreatedTopic) {
+  std::vector<AlterConfigsRequest::AlterConfigsResource::AlterableConfig> configs{
+      {"retention.ms", "1000"}};
+  std::vector<AlterConfigsRequest::AlterConfigsResource> asked{{kTopic, "t", configs}};
+  AlterConfigsRequest request;
+  request.resources = asked;
+  const auto before = znode("/config/topics/t");
+  broker_->node.session->hold();
+  CallUnderTest call(cluster_.loop, request, 2);
+  handle_alter_configs(*broker_->services, call.take());
+  cluster_.loop.run_ready();
+
+  const ClusterViewPtr view = broker_->node.view.get();
+  ClusterUpdate recreation{view->controller(), view->controller_epoch(), {}, {*view->topic("t")}};
+  recreation.keeps_brokers = true;
+  recreation.topics[0].id = TopicId::from_random(1, 2);
+  broker_->node.view.apply(recreation);
+  broker_->node.session->release();
+  cluster_.loop.run_ready();
+  EXPECT_EQ(errors_of(call.answer<AlterConfigsResponse>()->response.responses),
+            Errors{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION});
+  EXPECT_EQ(znode("/config/topics/t"), before);
+}
+
 TEST_F(ConfigHandlersTest, GroupsWithAnyIdHaveConfigsAndAreListed) {
   const Change earliest{"share.auto.offset.reset", 0, "earliest"};
   const std::string too_long(kConfiguredGroupIdBytesMax + 1, 'g');

@@ -22,7 +22,7 @@
 #include "broker/security/audited_changes.h"
 #include "broker/topics/topic_creation.h"
 #include "coord/controller/runner.h"
-#include "coord/session/zookeeper_session.h"
+#include "coord/session/paced_session.h"
 #include "coord/topics/topic_writer.h"
 #include "coord/view/cluster_view.h"
 #include "coord/znodes/paths.h"
@@ -41,7 +41,7 @@ struct Parts {
   ViewHolder& view;
   ControllerRunner& controller;
   Loop& coordination;
-  ZookeeperSession& session;
+  PacedSession& session;
   ReplicaPlacer& placer;
   const MirroredTopics& mirrors;
   const Access access;
@@ -84,6 +84,7 @@ class Growth {
 
   static void run(const std::shared_ptr<Growth>& self, ErrorCode readiness) {
     if (readiness != ErrorCode::NONE) return answer_not_controller(std::move(self->call_), self->decoded_.request);
+    const ClusterViewPtr view = self->parts_.view.get();
     std::map<std::string_view, int> times;
     for (const Wanted& topic : self->decoded_.request.topics) ++times[topic.name];
     for (const Wanted& topic : self->decoded_.request.topics) {
@@ -91,6 +92,7 @@ class Growth {
       if (count == 0) continue;  // answered already
       Item& item = self->items_.emplace_back();
       item.topic = &topic;
+      if (const TopicView* known = view->topic(topic.name)) item.id = known->id;
       if (count > 1) item.refuse({ErrorCode::INVALID_REQUEST, "Duplicate topic in request."});
       count = 0;
     }
@@ -104,6 +106,7 @@ class Growth {
  private:
   struct Item {
     const Wanted* topic = nullptr;
+    TopicId id;  // from before the reads, which can wait for seconds; zero if unknown
     ErrorCode error = ErrorCode::NONE;
     std::optional<std::string> message;
 
@@ -154,11 +157,13 @@ class Growth {
     if (!self->quota_.admit(added->size(), self->parts_.coordination.now())) return settle({ErrorCode::THROTTLING_QUOTA_EXCEEDED, ""});
     const std::string change = fmt::format("Partition count of topic {} changed from {} to {}", wanted.name, stored.partitions.size(), wanted.count);
     self->parts_.placer.expect(std::string(wanted.name), *added);
-    add_partitions(self->parts_.session, std::string(wanted.name), *std::move(added), [self, i, change, settle = std::move(settle)](Status status) mutable {
+    auto on_added = [self, i, change, settle = std::move(settle)](Status status) mutable {
       if (!status) return settle(status.error());
       audit_request(change, self->parts_.requester);
       await_leaders(self, i, std::move(settle));
-    });
+    };
+    const TopicId id = self->items_[i].id.is_zero() ? stored.id : self->items_[i].id;
+    add_partitions(self->parts_.session, std::string(wanted.name), *std::move(added), std::move(on_added), id);
   }
 
   static void await_leaders(const std::shared_ptr<Growth>& self, size_t i, Settle settle) {
@@ -191,7 +196,7 @@ class Growth {
 };
 
 void handle(CallPtr call, Decoded<CreatePartitionsRequest> decoded, ViewHolder& view, ControllerRunner& controller, Loop& coordination,
-            ZookeeperSession& session, TopicCreator& topic_creator, ClientQuotas& quotas, ReplicaTable& replicas, const Access& access) {
+            PacedSession& session, TopicCreator& topic_creator, ClientQuotas& quotas, ReplicaTable& replicas, const Access& access) {
   const Parts parts{view, controller, coordination, session, topic_creator.placer(), replicas.mirrors(), access, requester_of(*call)};
   if (!parts.controller.is_active()) return answer_not_controller(std::move(call), decoded.request);
   const MutationQuota quota(quotas, *call, kStrictQuotaSince);

@@ -13,6 +13,7 @@
 #include "broker/quota/quota_entity.h"
 #include "broker/request/gathering.h"
 #include "coord/configs/config_store.h"
+#include "coord/session/paced_session.h"
 #include "protocol/messages/describe_client_quotas.h"
 
 namespace quokka {
@@ -113,13 +114,25 @@ void take(Request& request, const Result<ConfigStore::Configs>& read) {
   }
 }
 
+void gather(const std::shared_ptr<Request>& request, Loop& coordination, PacedSession& session,
+            ConfigStore& configs) {
+  const auto gathering = Gathering::begin(coordination, [request] { answer(*request); });
+  for (const znodes::ConfigType type :
+       {znodes::ConfigType::users, znodes::ConfigType::clients, znodes::ConfigType::ips})
+    configs.load(
+        session, type,
+        gathering->expect<Result<ConfigStore::Configs>>(
+            [request](const Result<ConfigStore::Configs>& read) { take(*request, read); }));
+  gathering->all_are_asked();
+}
+
 void respond_denied(CallPtr call, Decoded<DescribeClientQuotasRequest>, ErrorCode error) {
   Request request{std::move(call), false, {}, Error{error, "Cluster authorization failed."}};
   answer(request);
 }
 
 void handle(CallPtr call, Decoded<DescribeClientQuotasRequest> decoded, Loop& coordination,
-            ConfigStore& configs) {
+            PacedSession& session, ConfigStore& configs) {
   Result<Filter> filter = filter_of(decoded.request);
   auto request = std::make_shared<Request>(
       Request{std::move(call), decoded.request.strict, filter ? *filter : Filter()});
@@ -127,15 +140,12 @@ void handle(CallPtr call, Decoded<DescribeClientQuotasRequest> decoded, Loop& co
     request->status = filter.error();
     return answer(*request);
   }
-  coordination.post([request, &coordination, &configs] {
-    const auto gathering = Gathering::begin(coordination, [request] { answer(*request); });
-    for (const znodes::ConfigType type :
-         {znodes::ConfigType::users, znodes::ConfigType::clients, znodes::ConfigType::ips})
-      configs.load(
-          type, gathering->expect<Result<ConfigStore::Configs>>(
-                    [request](const Result<ConfigStore::Configs>& read) { take(*request, read); }));
-    gathering->all_are_asked();
-  });
+  request->call->run_as_listing(ListingSource::zookeeper,
+                                [request, &coordination, &session, &configs] {
+                                  coordination.post([request, &coordination, &session, &configs] {
+                                    gather(request, coordination, session, configs);
+                                  });
+                                });
 }
 
 }  // namespace

@@ -28,6 +28,7 @@
 #include "broker/request/places.h"
 #include "coord/configs/config_store.h"
 #include "coord/configs/group_entities.h"
+#include "coord/session/paced_session.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/text_parts.h"
@@ -44,6 +45,7 @@ struct Parts {
   const BrokerIdentity& identity;
   ViewHolder& view;
   Loop& coordination;
+  PacedSession& session;
   ConfigStore& configs;
   Pool& pool;
   const Kafka4Features& kafka4;
@@ -96,7 +98,7 @@ class Description {
         told.status = entity.error();
         continue;
       }
-      d.parts_.configs.read(*entity, gathering->expect<Result<znodes::ConfigMap>>([&told](Result<znodes::ConfigMap> read) {
+      d.parts_.configs.read(d.parts_.session, *entity, gathering->expect<Result<znodes::ConfigMap>>([&told](Result<znodes::ConfigMap> read) {
         if (read)
           told.overrides = *std::move(read);
         else
@@ -261,8 +263,9 @@ void refuse_all(CallPtr call, const DescribeConfigsRequest& request) {
 }
 
 void handle(CallPtr call, Decoded<DescribeConfigsRequest> decoded, const Configuration& configuration, const BrokerIdentity& identity,
-            ViewHolder& view, Loop& coordination, ConfigStore& configs, Pool& pool, const Kafka4Features& kafka4, const Access& access) {
-  const Parts parts{configuration.get(), identity, view, coordination, configs, pool, kafka4, access};
+            ViewHolder& view, Loop& coordination, PacedSession& session, ConfigStore& configs, Pool& pool, const Kafka4Features& kafka4,
+            const Access& access) {
+  const Parts parts{configuration.get(), identity, view, coordination, session, configs, pool, kafka4, access};
   const auto& resources = decoded.request.resources;
   if (!std::all_of(resources.begin(), resources.end(), [](const Resource& resource) { return is_known_type(resource.resource_type); }))
     return refuse_all(std::move(call), decoded.request);

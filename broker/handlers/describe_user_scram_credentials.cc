@@ -11,6 +11,7 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "coord/configs/config_store.h"
+#include "coord/session/paced_session.h"
 #include "protocol/base/loop.h"
 #include "protocol/base/text_parts.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
@@ -86,14 +87,19 @@ void answer(CallPtr call, const DescribeUserScramCredentialsRequest& request,
 }
 
 void handle(CallPtr call, Decoded<DescribeUserScramCredentialsRequest> decoded, Loop& coordination,
-            ConfigStore& configs) {
+            PacedSession& session, ConfigStore& configs) {
   auto request = std::make_shared<Decoded<DescribeUserScramCredentialsRequest>>(std::move(decoded));
-  coordination.post([call = std::move(call), request, &configs]() mutable {
-    configs.load(znodes::ConfigType::users, [call = std::move(call), request](
-                                                const Result<ConfigStore::Configs>& users) mutable {
-      answer(std::move(call), request->request, users);
-    });
-  });
+  Call& listing = *call;
+  auto load = [call = std::move(call), request, &session, &configs]() mutable {
+    configs.load(
+        session, znodes::ConfigType::users,
+        [call = std::move(call), request](const Result<ConfigStore::Configs>& users) mutable {
+          answer(std::move(call), request->request, users);
+        });
+  };
+  listing.run_as_listing(
+      ListingSource::zookeeper,
+      [&coordination, load = std::move(load)]() mutable { coordination.post(std::move(load)); });
 }
 
 }  // namespace

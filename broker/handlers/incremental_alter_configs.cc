@@ -10,6 +10,7 @@
 #include "broker/control/config_alteration.h"
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
+#include "coord/session/paced_session.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace quokka {
@@ -19,7 +20,7 @@ namespace {
 
 void handle(CallPtr call, Decoded<IncrementalAlterConfigsRequest> decoded,
             const Configuration& configuration, const BrokerIdentity& identity, ViewHolder& view,
-            Loop& coordination, ZookeeperSession& session, const Kafka4Features& kafka4,
+            Loop& coordination, PacedSession& session, const Kafka4Features& kafka4,
             const TieringGate& tiering, ConfigStore& store, const Access& access) {
   std::vector<ConfigAlteration> wanted;
   for (const auto& resource : decoded.request.resources) {

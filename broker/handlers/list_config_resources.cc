@@ -14,6 +14,7 @@
 #include "broker/handlers/handler.h"
 #include "broker/handlers/handlers.h"
 #include "coord/configs/group_entities.h"
+#include "coord/session/paced_session.h"
 #include "coord/view/cluster_view.h"
 #include "protocol/base/loop.h"
 #include "protocol/messages/list_config_resources.h"
@@ -44,7 +45,7 @@ void respond(CallPtr call, const Types& types, const ClusterView& view,
 }
 
 void handle(CallPtr call, Decoded<ListConfigResourcesRequest> decoded, ViewHolder& view,
-            Loop& coordination, ZookeeperSession& session, Pool& pool) {
+            Loop& coordination, PacedSession& session, Pool& pool) {
   using enum ConfigResource;
   const Types known = {topic, broker, broker_logger, client_metrics, group};
   Types types;
@@ -54,6 +55,7 @@ void handle(CallPtr call, Decoded<ListConfigResourcesRequest> decoded, ViewHolde
     return refuse<ListConfigResourcesResponse>(std::move(call), ErrorCode::UNSUPPORTED_VERSION);
   if (types.empty() && call->version() >= 1) types = known;
   if (!types.contains(group)) return respond(std::move(call), types, *view.get(), {});
+  Call& listing = *call;
   // The groups come from ZooKeeper, so that a change through any broker is seen immediately.
   auto on_listed = [call = std::move(call), types, &view,
                     &pool](Result<std::vector<std::string>> groups) mutable {
@@ -62,9 +64,12 @@ void handle(CallPtr call, Decoded<ListConfigResourcesRequest> decoded, ViewHolde
       respond(std::move(call), types, *view.get(), groups);
     });
   };
-  coordination.post([&session, on_listed = std::move(on_listed)]() mutable {
+  auto list = [&session, on_listed = std::move(on_listed)]() mutable {
     list_configured_groups(session, std::move(on_listed));
-  });
+  };
+  listing.run_as_listing(
+      ListingSource::zookeeper,
+      [&coordination, list = std::move(list)]() mutable { coordination.post(std::move(list)); });
 }
 
 }  // namespace

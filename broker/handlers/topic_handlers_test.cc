@@ -280,6 +280,18 @@ TEST_F(TopicHandlersTest, DeleteTopicsRefusals) {
   EXPECT_EQ(brokers_[1]->ask<DeleteTopicsResponse>(handle_delete_topics, old, 2)->response.responses[0].error_code, ErrorCode::INVALID_REQUEST);
 }
 
+TEST_F(TopicHandlersTest, PartitionsAreNotAddedToASuccessorOfTheTopicThatTheRequestMeant) {
+  create({new_topic("x", 2)});
+  const ClusterViewPtr view = brokers_[1]->node.view.get();
+  ClusterUpdate predecessor{view->controller(), view->controller_epoch(), {}, {*view->topic("x")}};
+  predecessor.keeps_brokers = true;
+  predecessor.topics[0].id = TopicId::from_random(1, 2);
+  brokers_[1]->node.view.apply(predecessor);
+  const ZnodeData before = cluster_.zookeeper.data("/brokers/topics/x");
+  EXPECT_EQ(grow({{"x", 4, std::nullopt}})->response.results[0].error_code, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+  EXPECT_EQ(cluster_.zookeeper.data("/brokers/topics/x"), before);
+}
+
 TEST_F(TopicHandlersTest, PartitionsAreAdded) {
   create({new_topic("x", 2)});
   Grown four;

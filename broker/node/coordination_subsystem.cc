@@ -76,7 +76,8 @@ Async<Status> CoordinationSubsystem::connect(const LogDirectories::Identity& on_
   if (on_disk.first_place) file = {config.log_dirs.front() + kSessionFile, *on_disk.first_place};
   session_ = context_.ports().open_session(config.zookeeper_connect, file);
   metrics_ = std::make_unique<ZookeeperMetrics>(context_.metrics(), *session_);
-  context_.services().provide(*session_);
+  paced_session_ = std::make_unique<PacedSession>(*session_);
+  context_.services().provide(*session_, *paced_session_);
   // The first operation that completes shows that the session is established.
   Awaited<Status> created(context_.loop());
   const auto timeout_ms = config.zookeeper_connection_timeout_ms;

@@ -15,6 +15,7 @@
 #include "coord/registration/kafka4_support.h"
 #include "coord/registration/registration_watch.h"
 #include "coord/registration/tiering_gate.h"
+#include "coord/session/paced_session.h"
 
 namespace quokka {
 
@@ -71,6 +72,7 @@ class CoordinationSubsystem final : public Subsystem {
 
   std::unique_ptr<ZookeeperSession> root_session_;  // exists only while the chroot is created
   std::unique_ptr<ZookeeperSession> session_;
+  std::unique_ptr<PacedSession> paced_session_;
   std::unique_ptr<ZookeeperMetrics> metrics_;
   std::unique_ptr<BrokerRegistration> registration_;
   std::unique_ptr<FeatureEpoch> features_;

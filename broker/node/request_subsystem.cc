@@ -5,6 +5,7 @@
 #include "broker/disk/cold_read_pool.h"
 #include "broker/fetch/segment_source.h"
 #include "broker/node/deleted_topics.h"
+#include "coord/session/paced_session.h"
 
 namespace quokka {
 namespace {
@@ -31,8 +32,8 @@ RequestSubsystem::RequestSubsystem(NodeContext& context)
                     context.services().get<ReplicationThrottle>(), fetch_sessions_,
                     context.ports().cold_reads),
       topic_creator_({context.loop(), context.services().get<ZookeeperSession>(),
-                      context.configuration(), context.view(), context.ports().random,
-                      context.services().get<Balancer>(),
+                      context.services().get<PacedSession>(), context.configuration(),
+                      context.view(), context.ports().random, context.services().get<Balancer>(),
                       context.services().get<const Kafka4Features>().offered,
                       context.services().get<const Kafka4Features>().gate}) {
   fetch_reader_.add_source(std::make_unique<SegmentSource>());

@@ -2,6 +2,7 @@
 
 #include "coord/configs/config_store.h"
 #include "coord/controller/runner.h"
+#include "coord/session/paced_session.h"
 
 namespace quokka {
 
@@ -26,7 +27,8 @@ Async<Status> SecuritySubsystem::load() {
 
 Async<Status> SecuritySubsystem::load_tokens_and_acls() {
   ZookeeperSession& session = context_.services().get<ZookeeperSession>();
-  acls_ = std::make_unique<RuleStore>(session, context_.loop(), context_.pool(), authorizer_);
+  acls_ = std::make_unique<RuleStore>(session, context_.services().get<PacedSession>(),
+                                      context_.loop(), context_.pool(), authorizer_);
   tokens_ = std::make_unique<DelegationTokenStore>(
       delegation_token_settings(context_.config()),
       DelegationTokenStore::Ports{session, context_.loop(), context_.ports().random,

@@ -111,8 +111,10 @@ struct RuleStore::Editing {
   }
 };
 
-RuleStore::RuleStore(ZookeeperSession& session, Loop& loop, Pool& pool, Authorizer& authorizer)
+RuleStore::RuleStore(ZookeeperSession& session, PacedSession& paced, Loop& loop, Pool& pool,
+                     Authorizer& authorizer)
     : session_(session),
+      paced_(paced),
       pool_(pool),
       authorizer_(authorizer),
       literal_changes_(session, loop, std::string(znodes::kAclChanges), "acl_changes_"),
@@ -294,7 +296,7 @@ void RuleStore::write_queued(const ResourcePattern& resource) {
     for (QueuedEdit& each : editing->edits) each.done(status);
   };
   compare_and_set(
-      session_, znode_of(resource),
+      paced_, znode_of(resource),
       [editing](const StoredZnode& stored) { return editing->attempt(stored); },
       scope_.bind([this, editing, finish](const Status& status) {
         if (status)

@@ -15,15 +15,16 @@
 #include "broker/security/authorizer.h"
 #include "coord/audit/change_audit.h"
 #include "coord/configs/change_notifications.h"
-#include "coord/session/zookeeper_session.h"
+#include "coord/session/paced_session.h"
 #include "protocol/base/scope.h"
 
 namespace quokka {
 
 class RuleStore final : public ZookeeperListener {
  public:
-  // All arguments must outlive this object.
-  RuleStore(ZookeeperSession& session, Loop& loop, Pool& pool, Authorizer& authorizer);
+  // All arguments must outlive this object. Edits go through `paced`, which wraps `session`.
+  RuleStore(ZookeeperSession& session, PacedSession& paced, Loop& loop, Pool& pool,
+            Authorizer& authorizer);
   ~RuleStore();
   RuleStore(const RuleStore&) = delete;
   RuleStore& operator=(const RuleStore&) = delete;
@@ -66,6 +67,7 @@ class RuleStore final : public ZookeeperListener {
   void apply_pending();
 
   ZookeeperSession& session_;
+  PacedSession& paced_;
   Pool& pool_;
   Authorizer& authorizer_;
   ChangeNotifications literal_changes_, prefixed_changes_;

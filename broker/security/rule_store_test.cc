@@ -21,7 +21,7 @@ struct LoopPool final : public Pool {
 // One broker with its session, ACLs and authorizer.
 struct Broker {
   Broker(FakeZookeeper& server, ManualLoop& loop)
-      : zk(server, loop), pool(loop), store(zk, loop, pool, authorizer) {
+      : zk(server, loop), pool(loop), store(zk, paced, loop, pool, authorizer) {
     loop.run_ready();
     store.start([this](const Status& status) { started = status.ok(); });
     loop.run_ready();
@@ -32,6 +32,7 @@ struct Broker {
   }
 
   FakeSession zk;
+  PacedSession paced{zk};
   LoopPool pool;
   Authorizer authorizer{Authorizer::Settings{true, {}, false}};
   RuleStore store;
@@ -225,7 +226,8 @@ TEST_F(RuleStoreTest, TheStartOutlivesAnExpiredSession) {
   loop.run_ready();
   LoopPool pool(loop);
   Authorizer authorizer{Authorizer::Settings{true, {}, false}};
-  RuleStore store(zk, loop, pool, authorizer);
+  PacedSession paced(zk);
+  RuleStore store(zk, paced, loop, pool, authorizer);
   std::optional<Status> started;
   zk.hold();
   store.start([&](Status status) { started = std::move(status); });

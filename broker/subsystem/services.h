@@ -32,6 +32,7 @@ class Kafka4Gate;
 class LeaderEpochRequester;
 class LogDirectories;
 class Loop;
+class PacedSession;
 class PartitionRates;
 class PeerRouter;
 class Pool;
@@ -113,12 +114,12 @@ class ServiceTable : private ServiceSlot<Listed>... {
   using ServiceSlot<Listed>::fill...;
 };
 
-// The Loop is the coordination loop: ZookeeperSession and ConfigStore are called on it.
+// The Loop is the coordination loop: the sessions and ConfigStore are called on it.
 class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfigs, ViewHolder,
                                      // storage
                                      LogDirectories, RestoreGuard,
                                      // coordination and configs
-                                     ZookeeperSession, const BrokerIdentity, const FinalizedFeatures,
+                                     ZookeeperSession, PacedSession, const BrokerIdentity, const FinalizedFeatures,
                                      const ConsumerProtocol, const Kafka4Features, ConfigStore, const GroupConfigs,
                                      // security and quotas
                                      const Authorizer, RuleStore, DelegationTokenStore, Refusals,

@@ -72,7 +72,7 @@ void TopicCreator::restore(TopicPlan plan, const RestoredTopic& restored, bool c
 }
 
 void TopicCreator::check(const NewTopic& topic, Function<void(Result<TopicId>)> done) {
-  check_new_topic(ports_.session, topic, [d = std::move(done)](Status status) mutable {
+  check_new_topic(ports_.paced_session, topic, [d = std::move(done)](Status status) mutable {
     if (status) d(TopicId());
     else d(status.error());
   });

@@ -27,6 +27,7 @@ class TopicCreator {
   struct Ports {
     Loop& coordination;  // of the session
     ZookeeperSession& session;
+    ZookeeperSession& paced_session;  // for `check_only`, which no quota limits
     const Configuration& configuration;
     const ViewHolder& view;
     Random& random;

@@ -17,6 +17,7 @@ constexpr znodes::ConfigType kTypes[] = {znodes::ConfigType::topics, znodes::Con
 
 // One load under way: what was read so far and how many answers are missing.
 struct ConfigStore::Loading {
+  ZookeeperSession* session = nullptr;
   znodes::ConfigType type = znodes::ConfigType::topics;
   Configs configs;
   size_t waiting = 0;
@@ -33,9 +34,9 @@ ConfigStore::ConfigStore(ZookeeperSession& session, Loop& loop)
 
 ConfigStore::~ConfigStore() { session_.remove_listener(*this); }
 
-void ConfigStore::read(const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) {
+void ConfigStore::read(ZookeeperSession& through, const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) {
   const std::string path = znodes::config_path(entity.path());
-  session_.get(path, Watch::no, scope_.bind([this, entity, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
+  through.get(path, Watch::no, scope_.bind([this, entity, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
                  Result<znodes::ConfigMap> config = znodes::ConfigMap();
                  if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) {
                    config = zookeeper_error("read", path, outcome);
@@ -53,8 +54,9 @@ void ConfigStore::read(const znodes::ConfigEntity& entity, Function<void(Result<
                }));
 }
 
-void ConfigStore::load(znodes::ConfigType type, Function<void(Result<Configs>)> done) {
+void ConfigStore::load(ZookeeperSession& through, znodes::ConfigType type, Function<void(Result<Configs>)> done) {
   auto loading = std::make_shared<Loading>();
+  loading->session = &through;
   loading->type = type;
   loading->done = std::move(done);
   load_children(loading, std::string(name(type)));
@@ -64,7 +66,7 @@ void ConfigStore::load(znodes::ConfigType type, Function<void(Result<Configs>)> 
 void ConfigStore::load_children(std::shared_ptr<Loading> loading, std::string parent) {
   ++loading->waiting;
   const std::string path = znodes::config_path(parent);
-  session_.get_children(path, Watch::no,
+  loading->session->get_children(path, Watch::no,
                         scope_.bind([this, loading, parent, path](ZkOutcome outcome, std::vector<std::string> children, const ZnodeStat&) {
                           if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node && !loading->error) {
                             loading->error = zookeeper_error("list", path, outcome);
@@ -85,7 +87,7 @@ void ConfigStore::load_children(std::shared_ptr<Loading> loading, std::string pa
 void ConfigStore::load_entity(std::shared_ptr<Loading> loading, const znodes::ConfigEntity& entity) {
   ++loading->waiting;
   const std::string path = znodes::config_path(entity.path());
-  session_.get(path, Watch::no, scope_.bind([this, loading, entity, path](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
+  loading->session->get(path, Watch::no, scope_.bind([this, loading, entity, path](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
                  if (outcome == ZkOutcome::ok) {
                    if (entity.type == znodes::ConfigType::users && !entity.client && stat.children > 0) load_children(loading, entity.path() + "/clients");
                    Result<znodes::ConfigMap> config = data ? znodes::parse_config(path, *data) : Result<znodes::ConfigMap>(znodes::ConfigMap());

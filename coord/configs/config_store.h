@@ -43,9 +43,12 @@ class ConfigStore final : public ZookeeperListener {
   ConfigStore& operator=(const ConfigStore&) = delete;
 
   // Reads one entity; one without a znode has an empty configuration. An unreadable znode is an error that names it.
-  void read(const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done);
+  void read(const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) { read(session_, entity, std::move(done)); }
   // Reads all entities of a type, users' clients with the users. Unreadable ones are logged.
-  void load(znodes::ConfigType type, Function<void(Result<Configs>)> done);
+  void load(znodes::ConfigType type, Function<void(Result<Configs>)> done) { load(session_, type, std::move(done)); }
+  // These are for client requests. `through` must wrap this store's session, so that no older read is applied after a newer one.
+  void read(ZookeeperSession& through, const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done);
+  void load(ZookeeperSession& through, znodes::ConfigType type, Function<void(Result<Configs>)> done);
 
   // Tells the listener every configuration there is, then `done`, then what changes. After an expired session all are read again, and what
   // differs is told.

@@ -258,12 +258,14 @@ void list_topics(ZookeeperSession& session, Function<void(Result<std::vector<std
                        });
 }
 
-void add_partitions(ZookeeperSession& session, const std::string& name, znodes::ReplicaLists added, Done done) {
+void add_partitions(ZookeeperSession& session, const std::string& name, znodes::ReplicaLists added, Done done, TopicId id) {
   const bool is_legal = is_valid_topic_name(name);
-  auto add = [name, is_legal, added = std::move(added)](const StoredZnode& now) -> Result<ZnodeWrite> {
+  auto add = [name, id, is_legal, added = std::move(added)](const StoredZnode& now) -> Result<ZnodeWrite> {
     if (!is_legal || !now.exists) return unknown_topic(name);
     Result<znodes::Topic> topic = znodes::parse_topic(name, now.data.value_or(""));
     if (!topic.ok()) return topic.error();
+    if (are_different_ids(id, topic->id))
+      return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "Topic '" + name + "' was deleted while the request was waiting."};
     if (const Status allowed = check_addition(name, *topic, added); !allowed.ok()) return allowed.error();
     topic->partitions.insert(added.begin(), added.end());
     const auto has_them = [name, added](const StoredZnode& later) {

@@ -43,7 +43,8 @@ void read_topic(ZookeeperSession& session, const std::string& name, Function<voi
 void list_topics(ZookeeperSession& session, Function<void(Result<std::vector<std::string>>)> done);
 
 // `added` goes on where the topic's partitions end, else INVALID_PARTITIONS: somebody else was faster. REASSIGNMENT_IN_PROGRESS.
-void add_partitions(ZookeeperSession& session, const std::string& name, znodes::ReplicaLists added, Function<void(Status)> done);
+// UNKNOWN_TOPIC_OR_PARTITION if the topic has another id than `id`, because it has been recreated.
+void add_partitions(ZookeeperSession& session, const std::string& name, znodes::ReplicaLists added, Function<void(Status)> done, TopicId id = {});
 
 // Success when the request is there, also when it was before. UNKNOWN_TOPIC_OR_PARTITION.
 void request_topic_deletion(ZookeeperSession& session, const std::string& name, Function<void(Status)> done);

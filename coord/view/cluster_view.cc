@@ -18,7 +18,7 @@ bool id_before(const TopicViewPtr& topic, const TopicId& id) { return topic->id 
 bool index_before(const PartitionView& partition, PartitionIndex index) { return partition.index < index; }
 
 bool is_another_topic(const TopicView* old, const TopicView& update) {
-  return old != nullptr && !update.id.is_zero() && !old->id.is_zero() && old->id != update.id;
+  return old != nullptr && are_different_ids(old->id, update.id);
 }
 
 // True if the update only replaces partitions and adds others behind them, in ascending order.

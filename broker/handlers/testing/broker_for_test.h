@@ -51,6 +51,7 @@
 #include "coord/registration/tiering_gate.h"
 #include "coord/remote/store_access_tracker.h"
 #include "coord/remote/tiering_status.h"
+#include "coord/session/paced_session.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/create_topics.h"
 
@@ -155,9 +156,10 @@ struct BrokerForTest {
                                                      TransactionVerifier::Ports{loop, streams, n.view, *transactions});
     configs = std::make_unique<ConfigStore>(*n.session, loop);
     control_requests = std::make_unique<ControlRequests>(ControlRequests::Ports{control, pool, loop, *n.session, broker_epoch, restore_guard});
-    topic_creator = std::make_unique<TopicCreator>(TopicCreator::Ports{loop, *n.session, configuration, n.view, random, balancer, kafka4_offered});
+    topic_creator = std::make_unique<TopicCreator>(
+        TopicCreator::Ports{loop, *n.session, paced_session, configuration, n.view, random, balancer, kafka4_offered});
     authorizer = std::make_unique<Authorizer>(authorizer_settings(configuration.get()->config));
-    rules = std::make_unique<RuleStore>(*n.session, loop, pool, *authorizer);
+    rules = std::make_unique<RuleStore>(*n.session, paced_session, loop, pool, *authorizer);
     token_store = std::make_unique<DelegationTokenStore>(delegation_token_settings(configuration.get()->config),
                                                          DelegationTokenStore::Ports{*n.session, loop, random, tokens});
     fetch_reader = std::make_unique<FetchReader>(n.id_, *replicas, n.view, leader_throttle, fetch_sessions, cold_reads);
@@ -166,7 +168,7 @@ struct BrokerForTest {
                                                      SharePorts{*replicas, n.view, *fetch_reader, group_configs, *share_states, dead_letters}, 10);
     services = std::make_unique<Services>();
     services->provide(loop, pool, configuration, topic_configs, n.view, *directories);
-    services->provide(*n.session, identity, features, consumer_protocol, *configs);
+    services->provide(*n.session, paced_session, identity, features, consumer_protocol, *configs);
     services->provide(kafka4_features, group_configs);
     services->provide(*authorizer, *rules, *token_store, quotas);
     services->provide(*replicas, leader_throttle, *control_requests, n.runner);
@@ -234,6 +236,7 @@ struct BrokerForTest {
   ClientQuotas quotas;
   ScratchPool scratches;
   HeavyWork heavy_work;
+  PacedSession paced_session{*node.session};
   std::atomic<int64_t> features_epoch{0}, broker_epoch{-1};
   std::atomic<bool> consumer_protocol_offered{true}, kafka4_offered{true};
   std::unique_ptr<LogDirectories> directories;
