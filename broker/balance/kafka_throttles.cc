@@ -128,8 +128,11 @@ void change_kafka_throttles(ZookeeperSession& session, Loop& loop,
       log_warn_every(Duration::seconds(60), "Cannot change the balancer's throttle in {}: {}", path,
                      status.error().message);
     };
-    change_config(session, kafka_throttles::entity_of(group.front()), std::move(edit), false,
-                  gathering->expect<Status>(std::move(take)));
+    const znodes::ConfigEntity target = kafka_throttles::entity_of(group.front());
+    ConfigChangeOptions options;
+    if (target.type == znodes::ConfigType::topics) options.topic_id = TopicId();
+    change_config(session, target, std::move(edit), false,
+                  gathering->expect<Status>(std::move(take)), options);
   }
   gathering->all_are_asked();
 }

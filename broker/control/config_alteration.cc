@@ -53,12 +53,6 @@ Properties hidden_settings(SettingsOf whose, const Properties& fixed, BrokerId s
   return hidden;
 }
 
-std::optional<TopicId> id_of_topic(const ViewHolder& holder, std::string_view name) {
-  const ClusterViewPtr view = holder.get();
-  const TopicView* topic = view->topic(name);
-  return topic == nullptr ? std::nullopt : std::optional(topic->id);
-}
-
 }  // namespace
 
 std::vector<Status> refuse_repeated(const std::vector<ConfigAlteration>& wanted) {
@@ -123,18 +117,14 @@ void ConfigAlterer::alter(const ConfigAlteration& wanted, bool check_only,
 void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
                                 Function<void(Status)> done) const {
   if (wanted.name.empty()) return done(invalid_request("Default topic resources are not allowed."));
-  const std::optional<TopicId> id = id_of_topic(parts_.view, wanted.name);
-  if (!id)
+  const ClusterViewPtr view = parts_.view.get();
+  const TopicView* topic = view->topic(wanted.name);
+  if (topic == nullptr)
     return done(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
                       "The topic '" + wanted.name + "' does not exist."});
-  const auto edit = [wanted, id, &view = parts_.view, settings = parts_.configuration.get(),
-                     &kafka4 = parts_.kafka4, &tiering = parts_.tiering](
+  const auto edit = [wanted, settings = parts_.configuration.get(), &kafka4 = parts_.kafka4,
+                     &tiering = parts_.tiering](
                         const Result<znodes::ConfigMap>& now) -> Result<znodes::ConfigMap> {
-    // The read can wait for seconds, and a short retention must not reach the topic's successor.
-    const std::optional<TopicId> id_now = id_of_topic(view, wanted.name);
-    if (!id_now || are_different_ids(*id, *id_now))
-      return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
-                   "The topic '" + wanted.name + "' was deleted while the request was waiting."};
     Result<Properties> overrides = changed(SettingsOf::topic, wanted, now);
     if (!overrides) return overrides.error();
     if (const Status valid = check_topic_overrides(*overrides, settings->sources); !valid)
@@ -157,7 +147,7 @@ void ConfigAlterer::alter_topic(const ConfigAlteration& wanted, bool check_only,
   };
   change_config_for(requester_, parts_.session,
                     {znodes::ConfigType::topics, wanted.name, std::nullopt}, edit, check_only,
-                    std::move(done));
+                    std::move(done), {.topic_id = topic->id});
 }
 
 void ConfigAlterer::alter_groups(const std::vector<ConfigAlteration>& wanted, size_t first,

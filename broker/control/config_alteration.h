@@ -18,6 +18,7 @@
 #include "broker/security/audited_changes.h"
 #include "broker/security/authorizer.h"
 #include "broker/subsystem/services.h"
+#include "coord/session/paced_session.h"
 #include "protocol/base/result.h"
 
 namespace quokka {
@@ -50,7 +51,7 @@ class ConfigAlterer {
     const BrokerIdentity& identity;
     ViewHolder& view;
     Loop& coordination;
-    ZookeeperSession& session;
+    PacedSession& session;
     const Kafka4Features& kafka4;
     const TieringGate& tiering;
     ConfigStore& store;

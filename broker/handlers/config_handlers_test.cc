@@ -96,11 +96,11 @@ TEST_F(ConfigHandlersTest, AWaitingChangeDoesNotReachARecreatedTopic) {
   handle_alter_configs(*broker_->services, call.take());
   cluster_.loop.run_ready();
 
-  const ClusterViewPtr view = broker_->node.view.get();
-  ClusterUpdate recreation{view->controller(), view->controller_epoch(), {}, {*view->topic("t")}};
-  recreation.keeps_brokers = true;
-  recreation.topics[0].id = TopicId::from_random(1, 2);
-  broker_->node.view.apply(recreation);
+  // The broker's view still has the deleted topic.
+  znodes::Topic recreated =
+      *znodes::parse_topic("t", *cluster_.zookeeper.data("/brokers/topics/t"));
+  recreated.id = TopicId::from_random(1, 2);
+  cluster_.zookeeper.put("/brokers/topics/t", znodes::encode(recreated));
   broker_->node.session->release();
   cluster_.loop.run_ready();
   EXPECT_EQ(errors_of(call.answer<AlterConfigsResponse>()->response.responses),

@@ -23,6 +23,7 @@
 #include "broker/topics/topic_creation.h"
 #include "coord/controller/runner.h"
 #include "coord/session/paced_session.h"
+#include "coord/topics/topic_update.h"
 #include "coord/topics/topic_writer.h"
 #include "coord/view/cluster_view.h"
 #include "coord/znodes/paths.h"
@@ -144,6 +145,7 @@ class Growth {
 
   static void grow(const std::shared_ptr<Growth>& self, size_t i, const znodes::Topic& stored, Settle settle) {
     const Wanted& wanted = *self->items_[i].topic;
+    if (const Status same = check_same_topic(wanted.name, self->items_[i].id, stored.id); !same) return settle(same.error());
     std::optional<std::vector<std::vector<BrokerId>>> assignments;
     if (wanted.assignments) {
       assignments.emplace();
@@ -162,8 +164,7 @@ class Growth {
       audit_request(change, self->parts_.requester);
       await_leaders(self, i, std::move(settle));
     };
-    const TopicId id = self->items_[i].id.is_zero() ? stored.id : self->items_[i].id;
-    add_partitions(self->parts_.session, std::string(wanted.name), *std::move(added), std::move(on_added), id);
+    add_partitions(self->parts_.session, std::string(wanted.name), stored.id, *std::move(added), std::move(on_added));
   }
 
   static void await_leaders(const std::shared_ptr<Growth>& self, size_t i, Settle settle) {

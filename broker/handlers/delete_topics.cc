@@ -78,7 +78,10 @@ class Deletion {
     }
     const auto gathering = Gathering::begin(self->parts_.coordination, [self] { self->answer(); });
     for (const auto& [name, i] : to_delete)
-      remove(self, std::string(name), gathering->expect<ErrorCode>([&result = self->results_[i]](ErrorCode error) { result.error_code = error; }));
+      remove(self, std::string(name), gathering->expect<ErrorCode>([&result = self->results_[i]](ErrorCode error) {
+        const bool is_unknown_id = error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION && !result.topic_id.is_zero();
+        result.error_code = is_unknown_id ? ErrorCode::UNKNOWN_TOPIC_ID : error;
+      }));
     gathering->all_are_asked();
   }
 
@@ -99,7 +102,7 @@ class Deletion {
   static void remove(const std::shared_ptr<Deletion>& self, const std::string& name, Function<void(ErrorCode)> settle) {
     const size_t partitions = self->view_->topic(name)->partitions.size();
     if (!self->quota_.admit(partitions, self->parts_.coordination.now())) return settle(ErrorCode::THROTTLING_QUOTA_EXCEEDED);
-    request_topic_deletion(self->parts_.session, name, [self, name, settle = std::move(settle)](Status status) mutable {
+    request_topic_deletion(self->parts_.session, name, self->view_->topic(name)->id, [self, name, settle = std::move(settle)](Status status) mutable {
       const int32_t timeout_ms = self->decoded_.request.timeout_ms;
       if (!status) return settle(status.code());
       const TopicView& topic = *self->view_->topic(name);

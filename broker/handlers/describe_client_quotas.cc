@@ -140,12 +140,9 @@ void handle(CallPtr call, Decoded<DescribeClientQuotasRequest> decoded, Loop& co
     request->status = filter.error();
     return answer(*request);
   }
-  request->call->run_as_listing(ListingSource::zookeeper,
-                                [request, &coordination, &session, &configs] {
-                                  coordination.post([request, &coordination, &session, &configs] {
-                                    gather(request, coordination, session, configs);
-                                  });
-                                });
+  list_from_zookeeper(*request->call, coordination, [request, &coordination, &session, &configs] {
+    gather(request, coordination, session, configs);
+  });
 }
 
 }  // namespace

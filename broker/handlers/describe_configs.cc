@@ -274,12 +274,9 @@ void handle(CallPtr call, Decoded<DescribeConfigsRequest> decoded, const Configu
   constexpr size_t kListingResourcesMin = 100;
   const bool is_listing = resources.size() >= kListingResourcesMin;
   Call& listing = *call;
-  Task begin = [&coordination, description = std::make_shared<Description>(parts, std::move(call),
-                                                                           std::move(decoded))] {
-    coordination.post([description] { Description::gather(description); });
-  };
-  if (is_listing) listing.run_as_listing(ListingSource::zookeeper, std::move(begin));
-  else begin();
+  Task gather = [description = std::make_shared<Description>(parts, std::move(call), std::move(decoded))] { Description::gather(description); };
+  if (is_listing) list_from_zookeeper(listing, coordination, std::move(gather));
+  else coordination.post(std::move(gather));
 }
 
 }  // namespace

@@ -97,9 +97,7 @@ void handle(CallPtr call, Decoded<DescribeUserScramCredentialsRequest> decoded, 
           answer(std::move(call), request->request, users);
         });
   };
-  listing.run_as_listing(
-      ListingSource::zookeeper,
-      [&coordination, load = std::move(load)]() mutable { coordination.post(std::move(load)); });
+  list_from_zookeeper(listing, coordination, std::move(load));
 }
 
 }  // namespace

@@ -270,7 +270,7 @@ TEST_F(GroupHandlersTest, OffsetsStayWhereTheyAreThoughTheirTopicGrows) {
   lead_offsets();
   for (int n = 0; n < 20; ++n) EXPECT_EQ(commit("g" + std::to_string(n), 7 + n, 8)->response.topics[0].partitions[1].error_code, ErrorCode::NONE);
   // A controller of Kafka does that.
-  add_partitions((*broker_->node.session), std::string(kGroupMetadataTopic), {{PartitionIndex(3), {BrokerId(1)}}},
+  add_partitions((*broker_->node.session), std::string(kGroupMetadataTopic), {}, {{PartitionIndex(3), {BrokerId(1)}}},
                  [](Status status) { EXPECT_TRUE(status.ok()); });
   loop().run_ready();
   ASSERT_EQ(broker_->node.view.get()->topic(kGroupMetadataTopic)->partitions.size(), 4u);

@@ -14,6 +14,7 @@
 #include "broker/request/reply.h"
 #include "broker/security/authorizer.h"
 #include "broker/subsystem/services.h"
+#include "protocol/base/loop.h"
 
 namespace quokka {
 
@@ -38,6 +39,11 @@ void run_handler(void (*handler)(CallPtr, Decoded<M>, Parts&...), const Services
   if (denial == ErrorCode::NONE) return handler(std::move(call), *std::move(decoded), handler_argument<Parts>(services, access)...);
   if (respond_denied == nullptr) return call->close("its request is not authorized");
   respond_denied(std::move(call), *std::move(decoded), denial);
+}
+
+// Runs `list` on the coordination loop, after it has waited in the queue of ZooKeeper listings. It must own the call, as Call::run_as_listing requires.
+inline void list_from_zookeeper(Call& call, Loop& coordination, Task list) {
+  call.run_as_listing(ListingSource::zookeeper, [&coordination, list = std::move(list)]() mutable { coordination.post(std::move(list)); });
 }
 
 // Answers with this error for the whole request. Clients have a text of their own for each error, which an empty one would hide.

@@ -67,9 +67,7 @@ void handle(CallPtr call, Decoded<ListConfigResourcesRequest> decoded, ViewHolde
   auto list = [&session, on_listed = std::move(on_listed)]() mutable {
     list_configured_groups(session, std::move(on_listed));
   };
-  listing.run_as_listing(
-      ListingSource::zookeeper,
-      [&coordination, list = std::move(list)]() mutable { coordination.post(std::move(list)); });
+  list_from_zookeeper(listing, coordination, std::move(list));
 }
 
 }  // namespace

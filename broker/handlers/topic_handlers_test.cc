@@ -280,7 +280,7 @@ TEST_F(TopicHandlersTest, DeleteTopicsRefusals) {
   EXPECT_EQ(brokers_[1]->ask<DeleteTopicsResponse>(handle_delete_topics, old, 2)->response.responses[0].error_code, ErrorCode::INVALID_REQUEST);
 }
 
-TEST_F(TopicHandlersTest, PartitionsAreNotAddedToASuccessorOfTheTopicThatTheRequestMeant) {
+TEST_F(TopicHandlersTest, ARecreatedTopicIsNeitherGrownNorDeletedInPlaceOfItsPredecessor) {
   create({new_topic("x", 2)});
   const ClusterViewPtr view = brokers_[1]->node.view.get();
   ClusterUpdate predecessor{view->controller(), view->controller_epoch(), {}, {*view->topic("x")}};
@@ -289,6 +289,11 @@ TEST_F(TopicHandlersTest, PartitionsAreNotAddedToASuccessorOfTheTopicThatTheRequ
   brokers_[1]->node.view.apply(predecessor);
   const ZnodeData before = cluster_.zookeeper.data("/brokers/topics/x");
   EXPECT_EQ(grow({{"x", 4, std::nullopt}})->response.results[0].error_code, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+  std::vector<DeleteTopicsRequest::DeleteTopicState> by_id{{std::nullopt, predecessor.topics[0].id}};
+  DeleteTopicsRequest deletion;
+  deletion.topics = by_id;
+  EXPECT_EQ(brokers_[1]->ask<DeleteTopicsResponse>(handle_delete_topics, deletion, 6)->response.responses[0].error_code,
+            ErrorCode::UNKNOWN_TOPIC_ID);
   EXPECT_EQ(cluster_.zookeeper.data("/brokers/topics/x"), before);
 }
 

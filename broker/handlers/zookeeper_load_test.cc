@@ -19,7 +19,7 @@ namespace {
 
 constexpr size_t kNames = 4 * PacedSession::kInFlightMax;
 constexpr size_t kEarlierReads = 4 * PacedSession::kInFlightMax;
-constexpr int8_t kTopic = 2;
+constexpr int8_t kTopic = 2, kBroker = 4;
 
 struct Expected {
   std::optional<ListingSource> listing{};
@@ -36,7 +36,9 @@ class ZookeeperLoadTest : public testing::Test {
     broker_ = std::make_unique<BrokerForTest>(
         cluster_, cluster_.start(1),
         Properties{{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"},
-                   {"super.users", "User:ANONYMOUS"}});
+                   {"super.users", "User:ANONYMOUS"},
+                   {"remote.log.storage.system.enable", "true"},
+                   {"quokka.remote.storage.url", "file:///unused"}});
     ASSERT_EQ(cluster_.controller(), 1);
     // A broker creates these when it starts.
     for (const char* path : {"/kafka-acl/Topic", "/kafka-acl-changes"})
@@ -85,7 +87,7 @@ class ZookeeperLoadTest : public testing::Test {
   std::vector<std::string> names_;
 };
 
-TEST_F(ZookeeperLoadTest, ListingsArePacedAndUseTheListingQueue) {
+TEST_F(ZookeeperLoadTest, ListingsLimitTheirReadsAndUseTheListingQueue) {
   expect_paced(DescribeClientQuotasRequest(), 1, kListing);
   expect_paced(DescribeUserScramCredentialsRequest(), 0, kListing);
   expect_paced(ListConfigResourcesRequest(), 1, kListing);
@@ -96,7 +98,7 @@ TEST_F(ZookeeperLoadTest, ListingsArePacedAndUseTheListingQueue) {
   expect_paced(request, 1, kListing);
 }
 
-TEST_F(ZookeeperLoadTest, ChangesOfConfigsArePaced) {
+TEST_F(ZookeeperLoadTest, ChangesOfConfigsLimitTheirReads) {
   const auto topic = [](auto& each, std::string_view name) { each = {kTopic, name, {}}; };
   auto replaced = for_each_name<AlterConfigsRequest::AlterConfigsResource>(topic);
   AlterConfigsRequest replace;
@@ -107,9 +109,14 @@ TEST_F(ZookeeperLoadTest, ChangesOfConfigsArePaced) {
   IncrementalAlterConfigsRequest change;
   change.resources = changed;
   expect_paced(change, 1, kManyUpdates);
+
+  // With tiering, a replacement of the brokers' configs first reads those of all topics.
+  replaced = {{kBroker, "", {}}};
+  replace.resources = replaced;
+  expect_paced(replace, 2, {.writes = 1});
 }
 
-TEST_F(ZookeeperLoadTest, ChangesOfUsersArePaced) {
+TEST_F(ZookeeperLoadTest, ChangesOfUsersLimitTheirReads) {
   using Entry = AlterClientQuotasRequest::EntryData;
   std::vector<Entry::EntityData> user{{"user", "alice"}};
   std::vector<Entry::OpData> rate{{"producer_byte_rate", 1000, false}};
@@ -131,7 +138,7 @@ TEST_F(ZookeeperLoadTest, ChangesOfUsersArePaced) {
   expect_paced(acls, 1, kManyUpdates);
 }
 
-TEST_F(ZookeeperLoadTest, ChecksOfTopicsArePaced) {
+TEST_F(ZookeeperLoadTest, ChecksOfTopicsLimitTheirReads) {
   auto topics = for_each_name<CreatePartitionsRequest::CreatePartitionsTopic>(
       [](auto& each, std::string_view name) { each = {name, 1, std::nullopt}; });
   CreatePartitionsRequest request;

@@ -74,10 +74,7 @@ void CoordinatorTopic::on_view() {
       if (state_->in_view) state_->forget();
       return;
     }
-    if (state_->known) {
-      const TopicId& known = state_->known->id;
-      if (!known.is_zero() && !topic->id.is_zero() && known != topic->id) state_->forget();
-    }
+    if (state_->known && are_different_ids(state_->known->id, topic->id)) state_->forget();
     state_->in_view = true;
     if (state_->known) {
       const int32_t seen = topic->partitions.back().index.value + 1;

@@ -50,7 +50,7 @@ Async<Status> write_topic_configs(LinkControl& control, std::string topic,
   Awaited<Status> write(control.loop());
   change_config(context.services().get<ZookeeperSession>(),
                 {znodes::ConfigType::topics, topic, std::nullopt}, std::move(edit), false,
-                write.callback());
+                write.callback(), {.topic_id = mirror.topic_id});
   const Status written = co_await write;
   if (written) co_return {};
   co_return Error{written.code(),

@@ -1,5 +1,7 @@
 #include "broker/link/topic_sync.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "broker/link/config_sync.h"
@@ -98,7 +100,8 @@ Async<Status> create_mirror_topic(NodeContext& context, const Link& link, const 
   co_return ids.contains(topic) ? Status() : about_topic("create", topic, status.error());
 }
 
-Async<Status> grow_topic(NodeContext& context, const std::string& topic, int32_t count) {
+Async<Status> grow_topic(NodeContext& context, const std::string& topic, TopicId id,
+                         int32_t count) {
   const Result<StoredTopic> stored = co_await stored_topic(context, topic);
   if (!stored) co_return stored.error();
   if (std::ssize(stored->topic.partitions) >= count) co_return {};
@@ -107,7 +110,7 @@ Async<Status> grow_topic(NodeContext& context, const std::string& topic, int32_t
                            context.services().get<TopicCreator>().placer());
   if (!added) co_return added.error();
   Awaited<Status> written(context.loop());
-  add_partitions(context.services().get<ZookeeperSession>(), topic, *std::move(added),
+  add_partitions(context.services().get<ZookeeperSession>(), topic, id, *std::move(added),
                  written.callback());
   co_return co_await written;
 }
@@ -220,7 +223,8 @@ Async<Status> TopicSync::add_partitions_of(const SourceCluster& source) {
     if (!each.second.is_fetched() || count <= each.second.partition_count) continue;
     // An adopted topic may turn out to be another one, and partitions cannot be removed.
     if (each.second.is_on_trial()) continue;
-    const Status grown = co_await grow_topic(control_.context(), each.first, count);
+    const Status grown =
+        co_await grow_topic(control_.context(), each.first, each.second.topic_id, count);
     if (grown)
       counts[each.second.id] = count;
     else

@@ -48,7 +48,8 @@ void RecallGuard::cancel(const std::string& topic, const std::string& reason) {
                   if (!written) return;  // The next poll tries again.
                   log_warn("Cancelled the recall of topic {}, so that its uploads continue: {}",
                            topic, reason);
-                });
+                },
+                {.topic_id = TopicId()});
 }
 
 }  // namespace quokka

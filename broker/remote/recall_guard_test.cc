@@ -19,7 +19,7 @@ struct OneReplica final : TieringStatus {
 
 struct RecallGuardTest : ::testing::Test, TieredCluster {
   RecallGuardTest() {
-    for (const char* path : {"/config", "/config/topics", "/config/changes"})
+    for (const char* path : {"/config/topics", "/config/changes", "/brokers/topics/topic"})
       zookeeper.put(path, "");
     zookeeper.put("/controller", R"({"version":1,"brokerid":1,"timestamp":"1"})");
     a.produce(9);

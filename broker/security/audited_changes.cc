@@ -128,8 +128,9 @@ std::optional<std::string> describe_config_change(const znodes::ConfigEntity& en
 
 void change_config_for(const Requester& requester, ZookeeperSession& session,
                        const znodes::ConfigEntity& entity, ConfigEdit edit, bool check_only,
-                       Function<void(Status)> done) {
-  if (check_only) return change_config(session, entity, std::move(edit), true, std::move(done));
+                       Function<void(Status)> done, const ConfigChangeOptions& options) {
+  if (check_only)
+    return change_config(session, entity, std::move(edit), true, std::move(done), options);
   const auto change = std::make_shared<std::optional<std::string>>();
   auto recording_edit = [entity, change,
                          edit = std::move(edit)](const Result<znodes::ConfigMap>& now) mutable {
@@ -141,11 +142,13 @@ void change_config_for(const Requester& requester, ZookeeperSession& session,
       *change = std::move(described);
     return wanted;
   };
-  change_config(session, entity, std::move(recording_edit), false,
-                [requester, change, done = std::move(done)](Status status) mutable {
-                  if (status && *change) audit_request(**change, requester);
-                  done(std::move(status));
-                });
+  change_config(
+      session, entity, std::move(recording_edit), false,
+      [requester, change, done = std::move(done)](Status status) mutable {
+        if (status && *change) audit_request(**change, requester);
+        done(std::move(status));
+      },
+      options);
 }
 
 std::vector<std::string> describe_acl_changes(const ResourcePattern& resource,

@@ -29,7 +29,7 @@ std::optional<std::string> describe_config_change(const znodes::ConfigEntity& en
 // Calls change_config, and logs the change if it was written.
 void change_config_for(const Requester& requester, ZookeeperSession& session,
                        const znodes::ConfigEntity& entity, ConfigEdit edit, bool check_only,
-                       Function<void(Status)> done);
+                       Function<void(Status)> done, const ConfigChangeOptions& options = {});
 
 // Returns one sentence for each ACL that was added or removed.
 std::vector<std::string> describe_acl_changes(const ResourcePattern& resource,

@@ -114,7 +114,7 @@ class ServiceTable : private ServiceSlot<Listed>... {
   using ServiceSlot<Listed>::fill...;
 };
 
-// The Loop is the coordination loop: the sessions and ConfigStore are called on it.
+// The Loop is the coordination loop: ZookeeperSession, PacedSession and ConfigStore are called on it.
 class Services : public ServiceTable<Loop, Pool, const Configuration, TopicConfigs, ViewHolder,
                                      // storage
                                      LogDirectories, RestoreGuard,

@@ -6,6 +6,7 @@
 #include "broker/security/audited_changes.h"
 #include "coord/balance/balancer.h"
 #include "coord/recovery/generation.h"
+#include "coord/session/paced_session.h"
 #include "coord/topics/topic_writer.h"
 #include "protocol/base/log.h"
 #include "protocol/base/text_parts.h"

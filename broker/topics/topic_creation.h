@@ -17,6 +17,7 @@ namespace quokka {
 
 class Balancer;
 class Kafka4Gate;
+class PacedSession;
 class ViewHolder;
 class ZookeeperSession;
 struct NewTopic;
@@ -27,7 +28,7 @@ class TopicCreator {
   struct Ports {
     Loop& coordination;  // of the session
     ZookeeperSession& session;
-    ZookeeperSession& paced_session;  // for `check_only`, which no quota limits
+    PacedSession& paced_session;  // for `check_only`, which no quota limits
     const Configuration& configuration;
     const ViewHolder& view;
     Random& random;

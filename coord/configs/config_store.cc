@@ -34,9 +34,9 @@ ConfigStore::ConfigStore(ZookeeperSession& session, Loop& loop)
 
 ConfigStore::~ConfigStore() { session_.remove_listener(*this); }
 
-void ConfigStore::read(ZookeeperSession& through, const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) {
+void ConfigStore::read_through(ZookeeperSession& session, const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) {
   const std::string path = znodes::config_path(entity.path());
-  through.get(path, Watch::no, scope_.bind([this, entity, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
+  session.get(path, Watch::no, scope_.bind([this, entity, path, d = std::move(done)](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) mutable {
                  Result<znodes::ConfigMap> config = znodes::ConfigMap();
                  if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) {
                    config = zookeeper_error("read", path, outcome);
@@ -54,9 +54,9 @@ void ConfigStore::read(ZookeeperSession& through, const znodes::ConfigEntity& en
                }));
 }
 
-void ConfigStore::load(ZookeeperSession& through, znodes::ConfigType type, Function<void(Result<Configs>)> done) {
+void ConfigStore::load_through(ZookeeperSession& session, znodes::ConfigType type, Function<void(Result<Configs>)> done) {
   auto loading = std::make_shared<Loading>();
-  loading->session = &through;
+  loading->session = &session;
   loading->type = type;
   loading->done = std::move(done);
   load_children(loading, std::string(name(type)));

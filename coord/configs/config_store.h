@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "coord/configs/change_notifications.h"
-#include "coord/session/zookeeper_session.h"
+#include "coord/session/paced_session.h"
 #include "coord/znodes/config.h"
 #include "protocol/base/result.h"
 #include "protocol/base/scope.h"
@@ -43,12 +43,14 @@ class ConfigStore final : public ZookeeperListener {
   ConfigStore& operator=(const ConfigStore&) = delete;
 
   // Reads one entity; one without a znode has an empty configuration. An unreadable znode is an error that names it.
-  void read(const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) { read(session_, entity, std::move(done)); }
+  void read(const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) { read_through(session_, entity, std::move(done)); }
   // Reads all entities of a type, users' clients with the users. Unreadable ones are logged.
-  void load(znodes::ConfigType type, Function<void(Result<Configs>)> done) { load(session_, type, std::move(done)); }
-  // These are for client requests. `through` must wrap this store's session, so that no older read is applied after a newer one.
-  void read(ZookeeperSession& through, const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done);
-  void load(ZookeeperSession& through, znodes::ConfigType type, Function<void(Result<Configs>)> done);
+  void load(znodes::ConfigType type, Function<void(Result<Configs>)> done) { load_through(session_, type, std::move(done)); }
+  // Client requests use these. `paced` must wrap this store's session: only reads of one session complete in the order of the znode's changes.
+  void read(PacedSession& paced, const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done) {
+    read_through(paced, entity, std::move(done));
+  }
+  void load(PacedSession& paced, znodes::ConfigType type, Function<void(Result<Configs>)> done) { load_through(paced, type, std::move(done)); }
 
   // Tells the listener every configuration there is, then `done`, then what changes. After an expired session all are read again, and what
   // differs is told.
@@ -73,6 +75,8 @@ class ConfigStore final : public ZookeeperListener {
  private:
   struct Loading;
 
+  void read_through(ZookeeperSession& session, const znodes::ConfigEntity& entity, Function<void(Result<znodes::ConfigMap>)> done);
+  void load_through(ZookeeperSession& session, znodes::ConfigType type, Function<void(Result<Configs>)> done);
   void load_children(std::shared_ptr<Loading> loading, std::string parent);
   void load_entity(std::shared_ptr<Loading> loading, const znodes::ConfigEntity& entity);
   void finish_one(const std::shared_ptr<Loading>& loading);

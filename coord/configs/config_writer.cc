@@ -7,6 +7,7 @@
 #include "coord/configs/group_entities.h"
 #include "coord/session/compare_and_set.h"
 #include "coord/session/ensure_path.h"
+#include "coord/topics/topic_update.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
 
@@ -42,21 +43,22 @@ bool is_removed_when_empty(znodes::ConfigType type) {
 // One change under way; kept alive by the callbacks it waits for.
 class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
  public:
-  ConfigChange(ZookeeperSession& session, znodes::ConfigEntity entity, ConfigEdit edit, bool check_only, NoController no_controller, Done done)
+  ConfigChange(ZookeeperSession& session, znodes::ConfigEntity entity, ConfigEdit edit, bool check_only, const ConfigChangeOptions& options, Done done)
       : session_(session),
         entity_(std::move(entity)),
         path_(znodes::config_path(entity_.path())),
         edit_(std::move(edit)),
         check_only_(check_only),
-        no_controller_(no_controller),
+        options_(options),
         done_(std::move(done)) {}
 
   void start() {
     const auto self = shared_from_this();
-    compare_and_set(
-        session_, path_, [self](const StoredZnode& stored) { return self->change(stored); },
-        [self](Status status) { status && self->is_removal_ && self->entity_.client ? self->remove_parents() : self->done_(std::move(status)); },
-        {.prepare = [self](Task then) { self->read_controller(std::move(then)); }});
+    auto edit = [self](const StoredZnode& stored) { return self->change(stored); };
+    auto done = [self](Status status) { status && self->is_removal_ && self->entity_.client ? self->remove_parents() : self->done_(std::move(status)); };
+    ZnodeUpdateOptions update{.prepare = [self](Task then) { self->read_controller(std::move(then)); }};
+    if (!options_.topic_id || check_only_) return compare_and_set(session_, path_, edit, done, std::move(update));
+    update_for_topic(session_, entity_.entity, *options_.topic_id, path_, edit, done, std::move(update));
   }
 
  private:
@@ -71,7 +73,7 @@ class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
   }
 
   Result<std::vector<ZkOp>> checks_of_controller(ZkOutcome outcome, const ZnodeData& data, const ZnodeStat& stat) const {
-    if (outcome == ZkOutcome::no_node && no_controller_ == NoController::allowed) return std::vector<ZkOp>();
+    if (outcome == ZkOutcome::no_node && options_.no_controller == NoController::allowed) return std::vector<ZkOp>();
     if (outcome == ZkOutcome::no_node) return no_controller(path_, "while there is no controller");
     if (outcome != ZkOutcome::ok) return zookeeper_error("read", znodes::kController, outcome);
     const Result<znodes::Controller> controller = znodes::parse_controller(data.value_or(""));
@@ -114,7 +116,7 @@ class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
   const std::string path_;
   ConfigEdit edit_;
   const bool check_only_;
-  const NoController no_controller_;
+  const ConfigChangeOptions options_;
   Result<std::vector<ZkOp>> controller_checks_ = std::vector<ZkOp>();  // an error only matters if the znode is to be set
   bool is_removal_ = false;
   Done done_;
@@ -123,8 +125,8 @@ class ConfigChange : public std::enable_shared_from_this<ConfigChange> {
 }  // namespace
 
 void change_config(ZookeeperSession& session, const znodes::ConfigEntity& entity, ConfigEdit edit, bool check_only, Done done,
-                   NoController no_controller) {
-  std::make_shared<ConfigChange>(session, entity, std::move(edit), check_only, no_controller, std::move(done))->start();
+                   const ConfigChangeOptions& options) {
+  std::make_shared<ConfigChange>(session, entity, std::move(edit), check_only, options, std::move(done))->start();
 }
 
 }  // namespace quokka

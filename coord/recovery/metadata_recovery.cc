@@ -71,7 +71,7 @@ bool has_removed_replicas(const StoredZnode& znode, const znodes::Topic& topic, 
   const auto record = znodes::parse_removal_record(znode.path, znode.data.value_or(""));
   return !record || std::ranges::any_of(*record, [&](const auto& each) {
     const znodes::RemovedReplica& replica = each.second;
-    if (!id.is_zero() && !replica.topic_id.is_zero() && replica.topic_id != id) return false;
+    if (are_different_ids(replica.topic_id, id)) return false;
     if (replica.distrust == znodes::Distrust::none) return true;
     const auto replicas = topic.partitions.find(each.first);
     return replicas == topic.partitions.end() || !std::ranges::contains(replicas->second, broker);
@@ -312,7 +312,7 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   if (has_removed_replicas(removals, *stored, topic.id, logs_.broker) &&
       (generation_.is_confirmed || !settings_.is_ahead))
     return ops;
-  if (!topic.id.is_zero() && !stored->id.is_zero() && stored->id != topic.id) {
+  if (are_different_ids(stored->id, topic.id)) {
     resolve_other_id({topic, logs, *stored, znode.stat.czxid});
     return ops;
   }

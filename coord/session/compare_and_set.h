@@ -49,11 +49,18 @@ struct ZnodeWrite {
 // Is called once for each attempt. An error ends the update.
 using ZnodeEdit = Function<Result<ZnodeWrite>(const StoredZnode& now)>;
 
+// A znode that must still exist when ZooKeeper performs the write.
+struct ZnodeGuard {
+  std::string path;
+  Error if_missing;
+};
+
 struct ZnodeUpdateOptions {
   // Runs before each attempt, and reads what else the edit depends on.
   Function<void(Task then)> prepare{};
   // The update ends with this error if its read or write fails because the session has expired.
   std::optional<Error> if_session_expires{};
+  std::optional<ZnodeGuard> guard{};
 };
 
 // Each conflict means that another writer has succeeded, so this many simultaneous writers all do.

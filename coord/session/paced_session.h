@@ -8,13 +8,12 @@
 namespace quokka {
 
 // A session completes its operations in order, and one request of a client can need thousands. This
-// class passes on only a few reads at a time and queues the others, so the controller and other
-// direct users of the session never wait behind more than those few.
+// class has at most kInFlightMax reads in flight and queues the others. The controller and other
+// direct users of the session therefore wait only for those reads, and for the writes in flight.
 //
-// Nothing is queued between a read and the write that is based on it: writes are passed on at once,
-// and the first read that a read's callback calls takes the place of that read. Otherwise a topic
-// could be recreated meanwhile, and the write's version would match the new znode. Unlike in other
-// sessions, these operations therefore overtake queued reads.
+// Writes are not queued, and the first read from a read's callback takes the place of that read.
+// An update thus waits once for each attempt, and rarely conflicts because of the queue. Unlike in
+// other sessions, these operations run before queued reads that were called earlier.
 //
 // The CoordinationSubsystem owns it, and only the session's loop calls it.
 class PacedSession final : public ZookeeperSession {
@@ -40,6 +39,7 @@ class PacedSession final : public ZookeeperSession {
   bool is_connected() const override { return session_.is_connected(); }
   uint64_t connects() const override { return session_.connects(); }
   std::string connection_problem() const override { return session_.connection_problem(); }
+  uint64_t next_number() override { return session_.next_number(); }
   void call_after(Duration delay, Task task) override {
     session_.call_after(delay, std::move(task));
   }
@@ -52,8 +52,8 @@ class PacedSession final : public ZookeeperSession {
   void read(Method method, std::string path, Watch watch, Done done);
 
   ZookeeperSession& session_;
-  // The callbacks of the reads in flight own it. A session that drops those when it closes
-  // therefore drops the queued reads too.
+  // The callbacks of the reads in flight own the backlog. When the session closes, it destroys
+  // those callbacks, and with them the queued reads.
   std::weak_ptr<Backlog> backlog_;
 };
 

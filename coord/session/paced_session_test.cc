@@ -40,7 +40,7 @@ class PacedSessionTest : public testing::Test {
   std::vector<ZkOutcome> outcomes_;
 };
 
-TEST_F(PacedSessionTest, ADirectOperationOvertakesTheQueueWhichKeepsItsOrder) {
+TEST_F(PacedSessionTest, ADirectOperationRunsFirstAndQueuedReadsKeepTheirOrder) {
   start_reads();
   size_t place = 0;
   session_->exists("/", Watch::no, note_place(place));
@@ -49,7 +49,7 @@ TEST_F(PacedSessionTest, ADirectOperationOvertakesTheQueueWhichKeepsItsOrder) {
   EXPECT_EQ(count(ZkOutcome::ok), kOperations);
 }
 
-TEST_F(PacedSessionTest, OnlyTheFirstReadFromTheCallbackOfAReadOvertakesTheQueue) {
+TEST_F(PacedSessionTest, OnlyTheFirstReadFromTheCallbackOfAReadSkipsTheQueue) {
   size_t first = 0, second = 0;
   paced_.exists("/", Watch::no, [&](ZkOutcome, const ZnodeStat&) {
     paced_.exists("/", Watch::no, note_place(first));
@@ -61,7 +61,7 @@ TEST_F(PacedSessionTest, OnlyTheFirstReadFromTheCallbackOfAReadOvertakesTheQueue
   EXPECT_EQ(second, kOperations);
 }
 
-TEST_F(PacedSessionTest, AWriteOvertakesTheQueueButTheReadAfterItDoesNot) {
+TEST_F(PacedSessionTest, AWriteSkipsTheQueueButTheReadAfterItDoesNot) {
   start_reads();
   size_t write = 0, read = 0;
   paced_.set("/a", "x", kAnyVersion, [&](ZkOutcome, const ZnodeStat&) {

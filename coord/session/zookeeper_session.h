@@ -143,6 +143,9 @@ class ZookeeperSession {
   // What is known to keep it from connecting, for a person ("cannot resolve zk-1 (...)"); empty if nothing is.
   virtual std::string connection_problem() const { return {}; }
 
+  // Returns a different number each time. Together with the session id it makes a znode's name unique.
+  virtual uint64_t next_number() { return ++last_number_; }
+
   // For metrics. `observer` gets the time from the call of each operation to its completion, also if the session ends before the response.
   virtual void observe_latency(Function<void(Duration)> /*observer*/) {}
   // For metrics. The number of connections on which this process has failed to authenticate.
@@ -168,6 +171,9 @@ class ZookeeperSession {
   // Ends the session in order: its ephemerals go. Nothing but `done` is called after it; calls under way are dropped. Destroying a session without it is
   // what a crash does: the servers keep it for its timeout.
   virtual void close(Task done) = 0;
+
+ private:
+  uint64_t last_number_ = 0;
 };
 
 }  // namespace quokka

@@ -11,6 +11,7 @@
 #include "coord/session/compare_and_set.h"
 #include "coord/session/ensure_path.h"
 #include "coord/topics/placement.h"
+#include "coord/topics/topic_update.h"
 #include "coord/znodes/config.h"
 #include "coord/znodes/controller.h"
 #include "coord/znodes/paths.h"
@@ -204,27 +205,6 @@ bool holds(const znodes::Topic& topic, const znodes::ReplicaLists& added) {
 
 Error unknown_topic(const std::string& name) { return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "Topic '" + name + "' does not exist."}; }
 
-void create_deletion(ZookeeperSession& session, const std::string& name, Done done) {
-  session.create(znodes::delete_topic_path(name), std::nullopt, CreateMode::persistent,
-                 [&session, name, d = std::move(done)](ZkOutcome outcome, const std::string&) mutable {
-                   switch (outcome) {
-                     case ZkOutcome::ok:
-                     case ZkOutcome::node_exists: return d(Status());
-                     // Performed or not, asking once more is right as long as the topic is there; if it is gone, the deletion is complete.
-                     case ZkOutcome::connection_loss:
-                       return request_topic_deletion(session, name, [d2 = std::move(d)](Status status) mutable {
-                         d2(status.code() == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION ? Status() : std::move(status));
-                       });
-                     case ZkOutcome::no_node:
-                       return ensure_path(session, std::string(znodes::kDeleteTopics), [&session, name, d2 = std::move(d)](Status status) mutable {
-                         if (!status.ok()) return d2(std::move(status));
-                         create_deletion(session, name, std::move(d2));
-                       });
-                     default: return d(zookeeper_error("create", znodes::delete_topic_path(name), outcome));
-                   }
-                 });
-}
-
 }  // namespace
 
 void check_new_topic(ZookeeperSession& session, const NewTopic& topic, Done done) {
@@ -258,35 +238,37 @@ void list_topics(ZookeeperSession& session, Function<void(Result<std::vector<std
                        });
 }
 
-void add_partitions(ZookeeperSession& session, const std::string& name, znodes::ReplicaLists added, Done done, TopicId id) {
-  const bool is_legal = is_valid_topic_name(name);
-  auto add = [name, id, is_legal, added = std::move(added)](const StoredZnode& now) -> Result<ZnodeWrite> {
-    if (!is_legal || !now.exists) return unknown_topic(name);
+void add_partitions(ZookeeperSession& session, const std::string& name, const TopicId& id, znodes::ReplicaLists added, Done done) {
+  auto add = [name, added = std::move(added)](const StoredZnode& now) -> Result<ZnodeWrite> {
+    if (!now.exists) return unknown_topic(name);
     Result<znodes::Topic> topic = znodes::parse_topic(name, now.data.value_or(""));
     if (!topic.ok()) return topic.error();
-    if (are_different_ids(id, topic->id))
-      return Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "Topic '" + name + "' was deleted while the request was waiting."};
     if (const Status allowed = check_addition(name, *topic, added); !allowed.ok()) return allowed.error();
     topic->partitions.insert(added.begin(), added.end());
-    const auto has_them = [name, added](const StoredZnode& later) {
+    const auto has_them = [name, added, created = now.stat.czxid](const StoredZnode& later) {
       const Result<znodes::Topic> stored = znodes::parse_topic(name, later.data.value_or(""));
-      return stored.ok() && holds(*stored, added);
+      return stored.ok() && later.stat.czxid == created && holds(*stored, added);
     };
     return ZnodeWrite{.ops = {now.put(znodes::encode(*topic))}, .was_performed = has_them};
   };
-  compare_and_set(session, is_legal ? znodes::topic_path(name) : "/", std::move(add), std::move(done));
+  update_for_topic(session, name, id, is_valid_topic_name(name) ? znodes::topic_path(name) : "/", std::move(add), std::move(done));
 }
 
-void request_topic_deletion(ZookeeperSession& session, const std::string& name, Done done) {
-  const bool is_legal = is_valid_topic_name(name);
-  session.exists(is_legal ? znodes::topic_path(name) : "/", Watch::no,
-                 [&session, name, is_legal, d = std::move(done)](ZkOutcome outcome, const ZnodeStat&) mutable {
-                   if (!is_legal || outcome == ZkOutcome::no_node) {
-                     return d(Error{ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "Topic '" + name + "' to delete does not exist."});
-                   }
-                   if (outcome != ZkOutcome::ok) return d(zookeeper_error("read", znodes::topic_path(name), outcome));
-                   create_deletion(session, name, std::move(d));
-                 });
+void request_topic_deletion(ZookeeperSession& session, const std::string& name, const TopicId& id, Done done) {
+  const auto has_lost_response = std::make_shared<bool>(false);
+  auto request = [has_lost_response](const StoredZnode& now) -> Result<ZnodeWrite> {
+    if (now.exists) return ZnodeWrite();
+    const auto is_requested = [has_lost_response](const StoredZnode& later) {
+      *has_lost_response = true;
+      return later.exists;
+    };
+    return ZnodeWrite{.ops = {ZkOp::create(now.path, std::nullopt)}, .was_performed = is_requested};
+  };
+  // If the topic is gone after a lost response, the deletion is complete.
+  auto on_written = [has_lost_response, done = std::move(done)](Status status) mutable {
+    done(*has_lost_response && status.code() == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION ? Status() : std::move(status));
+  };
+  update_for_topic(session, name, id, is_valid_topic_name(name) ? znodes::delete_topic_path(name) : "/", std::move(request), std::move(on_written));
 }
 
 }  // namespace quokka

@@ -44,9 +44,9 @@ void list_topics(ZookeeperSession& session, Function<void(Result<std::vector<std
 
 // `added` goes on where the topic's partitions end, else INVALID_PARTITIONS: somebody else was faster. REASSIGNMENT_IN_PROGRESS.
 // UNKNOWN_TOPIC_OR_PARTITION if the topic has another id than `id`, because it has been recreated.
-void add_partitions(ZookeeperSession& session, const std::string& name, znodes::ReplicaLists added, Function<void(Status)> done, TopicId id = {});
+void add_partitions(ZookeeperSession& session, const std::string& name, const TopicId& id, znodes::ReplicaLists added, Function<void(Status)> done);
 
-// Success when the request is there, also when it was before. UNKNOWN_TOPIC_OR_PARTITION.
-void request_topic_deletion(ZookeeperSession& session, const std::string& name, Function<void(Status)> done);
+// Success when the request is there, also when it was before. UNKNOWN_TOPIC_OR_PARTITION if the topic is gone or has another id than `id`.
+void request_topic_deletion(ZookeeperSession& session, const std::string& name, const TopicId& id, Function<void(Status)> done);
 
 }  // namespace quokka

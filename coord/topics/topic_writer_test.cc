@@ -45,10 +45,10 @@ class TopicWriter : public ::testing::Test {
     return run([&](Function<void(Status)> done) { check_new_topic(zk, wanted, std::move(done)); });
   }
   Status add(const std::string& name, znodes::ReplicaLists added) {
-    return run([&](Function<void(Status)> done) { add_partitions(zk, name, added, std::move(done)); });
+    return run([&](Function<void(Status)> done) { add_partitions(zk, name, Uuid{1, 2}, added, std::move(done)); });
   }
   Status remove(const std::string& name) {
-    return run([&](Function<void(Status)> done) { request_topic_deletion(zk, name, std::move(done)); });
+    return run([&](Function<void(Status)> done) { request_topic_deletion(zk, name, Uuid{1, 2}, std::move(done)); });
   }
 
   ManualLoop loop;
@@ -201,7 +201,7 @@ TEST_F(TopicWriter, PartitionsAreAddedAtTheEnd) {
 TEST_F(TopicWriter, PartitionsAddedByTwoAtATimeAreNotMixed) {
   ASSERT_TRUE(create(topic("t")).ok());
   std::optional<Status> done;
-  add_partitions(zk, "t", lists(2, 2), [&](Status status) { done = std::move(status); });
+  add_partitions(zk, "t", Uuid{1, 2}, lists(2, 2), [&](Status status) { done = std::move(status); });
   while (zk.waiting() > 0) loop.run_one();  // it has read the topic
   zk.hold();
   loop.run_ready();
@@ -223,30 +223,18 @@ TEST_F(TopicWriter, NoPartitionsAreAddedDuringAReassignment) {
 
 TEST_F(TopicWriter, DeletionIsRequested) {
   ASSERT_TRUE(create(topic("t")).ok());
-  server.forget_writes();
   EXPECT_TRUE(remove("t").ok());
   EXPECT_TRUE(remove("t").ok()) << "again";
-  ASSERT_EQ(server.writes().size(), 1u);
-  EXPECT_EQ(server.writes()[0].op.data, std::nullopt);
+  EXPECT_TRUE(server.has("/admin/delete_topics/t"));
+  EXPECT_EQ(server.data("/admin/delete_topics/t"), std::nullopt);
+  server.put("/brokers/topics/damaged", "not JSON");
+  EXPECT_TRUE(remove("damaged").ok());
   EXPECT_EQ(remove("none").code(), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
   EXPECT_EQ(remove("..").code(), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
   server.erase("/admin/delete_topics");
   zk.lose_writes(2, true);
   EXPECT_TRUE(remove("t").ok());
   EXPECT_TRUE(server.has("/admin/delete_topics/t"));
-}
-
-TEST_F(TopicWriter, ADeletionWhoseAnswerIsLostMayBeCompleteAlready) {
-  ASSERT_TRUE(create(topic("t")).ok());
-  server.put("/admin/delete_topics", std::nullopt);
-  zk.lose_writes(1, true);
-  std::optional<Status> answer;
-  request_topic_deletion(zk, "t", [&](Status status) { answer = std::move(status); });
-  while (!server.has("/admin/delete_topics/t")) ASSERT_TRUE(loop.run_one());
-  server.erase("/brokers/topics/t");  // by the controller
-  loop.run_ready();
-  ASSERT_TRUE(answer.has_value());
-  EXPECT_TRUE(answer->ok()) << answer->error().message;
 }
 
 TEST_F(TopicWriter, TopicsAreListed) {

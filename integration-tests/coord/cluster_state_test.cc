@@ -107,8 +107,8 @@ TEST_F(ClusterState, TopicsAndConfigurationsTravelBetweenBrokers) {
   NewTopic topic{"t", Uuid{1, 2}, {{"retention.ms", "5"}}, {{PartitionIndex(0), {BrokerId(1)}}}};
   EXPECT_TRUE(run([&](Function<void(Status)> done) { create_topic(writer, topic, std::move(done)); }).ok());
   EXPECT_EQ(run([&](Function<void(Status)> done) { create_topic(writer, topic, std::move(done)); }).code(), ErrorCode::TOPIC_ALREADY_EXISTS);
-  EXPECT_TRUE(run([&](Function<void(Status)> done) { add_partitions(writer, "t", {{PartitionIndex(1), {BrokerId(2)}}}, std::move(done)); }).ok());
-  EXPECT_TRUE(run([&](Function<void(Status)> done) { request_topic_deletion(writer, "t", std::move(done)); }).ok());
+  EXPECT_TRUE(run([&](Function<void(Status)> done) { add_partitions(writer, "t", {}, {{PartitionIndex(1), {BrokerId(2)}}}, std::move(done)); }).ok());
+  EXPECT_TRUE(run([&](Function<void(Status)> done) { request_topic_deletion(writer, "t", {}, std::move(done)); }).ok());
   std::optional<Result<StoredTopic>> stored;
   read_topic(reader, "t", [&](Result<StoredTopic> result) { stored = std::move(result); });
   ASSERT_TRUE(sessions.run_until([&] { return stored.has_value(); }));

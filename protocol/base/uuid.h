@@ -32,7 +32,7 @@ struct Uuid {
 
 using TopicId = Uuid;
 
-// Zero stands for an unknown id, and differs from none.
+// Returns false if either id is zero, which means that it is unknown.
 inline bool are_different_ids(const TopicId& a, const TopicId& b) { return !a.is_zero() && !b.is_zero() && a != b; }
 
 inline std::ostream& operator<<(std::ostream& out, const Uuid& id) { return out << id.str(); }

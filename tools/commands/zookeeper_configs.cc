@@ -109,9 +109,9 @@ class Zookeeper {
       for (const auto& [key, value] : added) wanted[key] = value;
       return wanted;
     };
-    change_config(
-        session_.session(), entity.znode, edit, false,
-        [&changed](Status status) { changed = std::move(status); }, NoController::allowed);
+    change_config(session_.session(), entity.znode, edit, false,
+                  [&changed](Status status) { changed = std::move(status); },
+                  {.no_controller = NoController::allowed});
     if (const Status answered = session_.wait([&changed] { return changed.has_value(); });
         !answered)
       return answered;

@@ -1,0 +1,266 @@
+// A topic is deleted and recreated while a broker that changes it is paused between two of its
+// ZooKeeper operations.
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <ranges>
+#include <set>
+
+#include "coord/configs/config_writer.h"
+#include "coord/controller/runner/testing/runner_harness.h"
+#include "coord/topics/topic_writer.h"
+
+namespace quokka::recreated_topic_test {
+namespace {
+
+using Done = Function<void(Status)>;
+using Change = std::function<void(ZookeeperSession&, const TopicId&, Done)>;
+
+constexpr const char* kTopic = "/brokers/topics/t";
+constexpr const char* kConfig = "/config/topics/t";
+constexpr const char* kGuard = "/quokka_update_";
+constexpr const char* kDeletion = "/admin/delete_topics/t";
+
+void shorten_retention(ZookeeperSession& session, const TopicId& id, Done done) {
+  const auto edit = [](const Result<znodes::ConfigMap>&) -> Result<znodes::ConfigMap> {
+    return znodes::ConfigMap{{"retention.ms", "1000"}};
+  };
+  change_config(session, {znodes::ConfigType::topics, "t", std::nullopt}, edit, false,
+                std::move(done), {.topic_id = id});
+}
+
+void add_a_partition(ZookeeperSession& session, const TopicId& id, Done done) {
+  add_partitions(session, "t", id, {{PartitionIndex(1), {BrokerId(1)}}}, std::move(done));
+}
+
+void delete_topic(ZookeeperSession& session, const TopicId& id, Done done) {
+  request_topic_deletion(session, "t", id, std::move(done));
+}
+
+// A cluster with the topics "t" and "other", and the session of the broker that is paused.
+struct Scene : RunnerCluster {
+  // With `replica` 2, which is down, the topic has no partition states.
+  explicit Scene(int32_t replica = 1) {
+    start(1);
+    create_topic("t", {{replica}});
+    create_topic("other", {{1}});
+    id = znodes::parse_topic("t", *zookeeper.data(kTopic))->id;
+  }
+
+  void step() {
+    session.release();
+    while (session.waiting() > 0) loop.run_one();
+    session.hold();
+    loop.run_ready();
+  }
+
+  // Returns false if ZooKeeper has performed the change's write within these operations.
+  bool pause_after(size_t operations, const Change& change) {
+    zookeeper.forget_writes();
+    session.hold();
+    change(session, id, [this](Status status) { outcome = std::move(status); });
+    for (size_t i = 0; i < operations; ++i) step();
+    return !outcome && !has_written();
+  }
+
+  // The transactions that create and remove the guard do not count.
+  bool has_written() const {
+    std::set<int64_t> zxids;
+    for (const FakeZookeeper::Write& write : zookeeper.writes())
+      if (write.session == session.session_id()) zxids.insert(write.zxid);
+    for (const FakeZookeeper::Write& write : zookeeper.writes())
+      if (write.op.path.contains(kGuard) && write.op.kind != ZkOp::Kind::check)
+        zxids.erase(write.zxid);
+    return !zxids.empty();
+  }
+
+  void remove_topic(const std::string& name) {
+    zookeeper.put(znodes::delete_topic_path(name), std::nullopt);
+    loop.run_ready();
+    ASSERT_FALSE(zookeeper.has(znodes::topic_path(name)));
+  }
+
+  // The deletion waits for the replica until finish_deletion().
+  void begin_deletion() {
+    nodes.at(1)->peers.hold(BrokerId(1));
+    zookeeper.put(kDeletion, std::nullopt);
+    loop.run_ready();
+  }
+
+  void finish_deletion() {
+    nodes.at(1)->peers.release(BrokerId(1));
+    loop.run_ready();
+    ASSERT_FALSE(zookeeper.has(kTopic));
+  }
+
+  void expect_no_new_guard() {
+    zookeeper.forget_writes();
+    resume();
+    for (const FakeZookeeper::Write& write : zookeeper.writes())
+      EXPECT_FALSE(write.op.kind == ZkOp::Kind::create && write.op.path.contains(kGuard));
+    EXPECT_TRUE(zookeeper.has(kDeletion));
+  }
+
+  // This is what `deleteall` does in the ZooKeeper shell.
+  void remove_by_hand() {
+    for (const std::string& path : zookeeper.paths() | std::views::reverse)
+      if (path.starts_with(kTopic) || path == kConfig) zookeeper.erase(path);
+    loop.run_ready();
+  }
+
+  ErrorCode resume() {
+    session.release();
+    loop.run_ready();
+    for (const std::string& path : zookeeper.paths()) EXPECT_FALSE(path.contains(kGuard)) << path;
+    return outcome ? outcome->code() : ErrorCode::REQUEST_TIMED_OUT;
+  }
+
+  FakeSession session{zookeeper, loop};
+  TopicId id;
+  std::optional<Status> outcome;
+};
+
+// Calls `check` with the session paused before each of the change's operations, up to its write.
+void for_each_pause(const Change& change, const std::function<void(Scene&)>& check,
+                    int32_t replica = 1) {
+  for (size_t operations = 0;; ++operations) {
+    SCOPED_TRACE(testing::Message() << "paused after " << operations << " operations");
+    Scene scene(replica);
+    if (!scene.pause_after(operations, change)) {
+      EXPECT_EQ(scene.resume(), ErrorCode::NONE);
+      return;
+    }
+    check(scene);
+  }
+}
+
+void expect_change_to_fail(Scene& scene) {
+  EXPECT_EQ(scene.resume(), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+  EXPECT_FALSE(scene.has_written());
+}
+
+class RecreatedTopic : public testing::TestWithParam<std::pair<const char*, Change>> {};
+
+TEST_P(RecreatedTopic, IsNotChanged) {
+  for_each_pause(GetParam().second, [](Scene& scene) {
+    scene.remove_topic("t");
+    scene.create_topic("t", {{1}});
+    expect_change_to_fail(scene);
+  });
+}
+
+TEST_P(RecreatedTopic, IsNotChangedIfItsPredecessorWasRemovedByHand) {
+  const auto check = [](Scene& scene) {
+    scene.remove_by_hand();
+    scene.create_topic("t", {{1}});
+    expect_change_to_fail(scene);
+  };
+  for (const int32_t replica : {1, 2}) for_each_pause(GetParam().second, check, replica);
+}
+
+TEST_P(RecreatedTopic, AChangeOfADeletedTopicLeavesNoZnode) {
+  for_each_pause(GetParam().second, [](Scene& scene) {
+    scene.remove_topic("t");
+    expect_change_to_fail(scene);
+  });
+}
+
+TEST_P(RecreatedTopic, NoGuardAppearsOnceADeletionHasBegun) {
+  const auto check = [](Scene& scene) {
+    scene.begin_deletion();
+    scene.expect_no_new_guard();
+  };
+  for (const int32_t replica : {1, 2}) for_each_pause(GetParam().second, check, replica);
+}
+
+// Both deletions give the partition's state the same version.
+TEST_P(RecreatedTopic, NoGuardAppearsInTheDeletionOfASuccessor) {
+  for (size_t operations = 0; operations < 3; ++operations) {
+    Scene scene;
+    scene.begin_deletion();
+    ASSERT_TRUE(scene.pause_after(operations, GetParam().second));
+    scene.finish_deletion();
+    scene.create_topic("t", {{1}});
+    scene.step();
+    scene.begin_deletion();
+    scene.expect_no_new_guard();
+  }
+}
+
+TEST_P(RecreatedTopic, IsNotChangedIfTheChangeBeganDuringTheDeletion) {
+  for (size_t operations = 0; operations < 4; ++operations) {
+    Scene scene;
+    scene.begin_deletion();
+    ASSERT_TRUE(scene.pause_after(operations, GetParam().second));
+    scene.finish_deletion();
+    scene.create_topic("t", {{1}});
+    expect_change_to_fail(scene);
+  }
+}
+
+TEST_P(RecreatedTopic, DeletionsOfOtherTopicsDoNotDelayTheChange) {
+  Scene scene;
+  scene.pause_after(0, GetParam().second);
+  for (int operations = 0; operations < 12 && !scene.outcome; ++operations) {
+    scene.step();
+    scene.remove_topic("other");
+    scene.create_topic("other", {{1}});
+  }
+  ASSERT_TRUE(scene.outcome);
+  EXPECT_EQ(scene.resume(), ErrorCode::NONE);
+}
+
+TEST_P(RecreatedTopic, TheChangeSurvivesTheLossOfEachResponse) {
+  for (const bool is_performed : {true, false}) {
+    for_each_pause(GetParam().second, [&](Scene& scene) {
+      scene.session.lose_writes(2, is_performed);
+      EXPECT_EQ(scene.resume(), ErrorCode::NONE);
+      EXPECT_TRUE(scene.has_written());
+    });
+  }
+}
+
+TEST_P(RecreatedTopic, NoGuardRemainsIfThePartitionGetsAStateDuringARetry) {
+  Scene scene(2);
+  ASSERT_TRUE(scene.pause_after(3, GetParam().second));  // It is about to create its guard.
+  scene.start(2);
+  ASSERT_TRUE(scene.zookeeper.has(znodes::partition_state_path("t", PartitionIndex(0))));
+  scene.session.lose_writes(1, true);
+  EXPECT_EQ(scene.resume(), ErrorCode::NONE);
+}
+
+TEST_P(RecreatedTopic, AnUnknownIdDoesNotFailTheChange) {
+  for (const bool topic_has_id : {true, false}) {
+    Scene scene;
+    znodes::Topic topic = *znodes::parse_topic("t", *scene.zookeeper.data(kTopic));
+    const TopicId meant = topic_has_id ? TopicId() : std::exchange(topic.id, TopicId());
+    scene.stop(1);  // The controller would write the id again.
+    scene.zookeeper.put(kTopic, znodes::encode(topic));
+    scene.zookeeper.put("/controller", znodes::encode(znodes::Controller{BrokerId(1), {1}, -1}));
+    GetParam().second(scene.session, meant, [&](Status status) { scene.outcome = status; });
+    EXPECT_EQ(scene.resume(), ErrorCode::NONE);
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Changes, RecreatedTopic,
+                         testing::Values(std::pair("Config", Change(shorten_retention)),
+                                         std::pair("Partitions", Change(add_a_partition)),
+                                         std::pair("Deletion", Change(delete_topic))),
+                         [](const auto& each) { return each.param.first; });
+
+TEST(RecreatedTopicDeletion, IsNotRepeatedAfterALostResponse) {
+  Scene scene;
+  ASSERT_TRUE(scene.pause_after(4, delete_topic));  // It has created its guard.
+  scene.session.lose_writes(1, true);
+  scene.session.release();
+  while (!scene.zookeeper.has(kDeletion)) ASSERT_TRUE(scene.loop.run_one());
+  scene.session.hold();
+  scene.loop.run_ready();
+  ASSERT_FALSE(scene.zookeeper.has(kTopic));
+  scene.create_topic("t", {{1}});
+  EXPECT_EQ(scene.resume(), ErrorCode::NONE);
+  EXPECT_TRUE(scene.zookeeper.has(kTopic));
+}
+
+}  // namespace
+}  // namespace quokka::recreated_topic_test
