@@ -8,6 +8,7 @@
 
 #include "coord/configs/config_writer.h"
 #include "coord/controller/runner/testing/runner_harness.h"
+#include "coord/session/compare_and_set.h"
 #include "coord/topics/topic_writer.h"
 
 namespace quokka::recreated_topic_test {
@@ -242,6 +243,40 @@ TEST_P(RecreatedTopic, AnUnknownIdDoesNotFailTheChange) {
   }
 }
 
+// Without an id, the zxid of the znode that the third operation reads identifies the topic.
+TEST_P(RecreatedTopic, IsNotChangedIfTheBrokerKnewNoId) {
+  for (const bool is_successor_marked : {false, true}) {
+    Scene scene;
+    scene.id = TopicId();
+    ASSERT_TRUE(scene.pause_after(3, GetParam().second));
+    scene.remove_topic("t");
+    scene.create_topic("t", {{1}});
+    if (is_successor_marked) scene.begin_deletion();
+    expect_change_to_fail(scene);
+  }
+}
+
+TEST_P(RecreatedTopic, AnotherChangeOfTheSessionDoesNotRemoveTheGuard) {
+  Scene scene;
+  std::optional<Status> first;
+  scene.session.hold();
+  shorten_retention(scene.session, scene.id, [&](Status status) { first = std::move(status); });
+  for (int operations = 0; operations < 4; ++operations) scene.step();
+  ASSERT_FALSE(first);  // It has created its guard, and will end while the other change runs.
+  scene.pause_after(0, GetParam().second);
+  EXPECT_EQ(scene.resume(), ErrorCode::NONE);
+  EXPECT_TRUE(first && first->ok());
+}
+
+TEST_P(RecreatedTopic, TheChangeFailsIfEveryAttemptToCreateTheGuardIsLost) {
+  Scene scene;
+  scene.pause_after(0, GetParam().second);
+  scene.session.lose_writes(kZnodeAttemptsMax, false);
+  EXPECT_NE(scene.resume(), ErrorCode::NONE);
+  EXPECT_TRUE(scene.outcome);
+  EXPECT_FALSE(scene.has_written());
+}
+
 INSTANTIATE_TEST_SUITE_P(Changes, RecreatedTopic,
                          testing::Values(std::pair("Config", Change(shorten_retention)),
                                          std::pair("Partitions", Change(add_a_partition)),
@@ -260,6 +295,18 @@ TEST(RecreatedTopicDeletion, IsNotRepeatedAfterALostResponse) {
   scene.create_topic("t", {{1}});
   EXPECT_EQ(scene.resume(), ErrorCode::NONE);
   EXPECT_TRUE(scene.zookeeper.has(kTopic));
+}
+
+TEST(RecreatedTopicPartitions, ASuccessorsPartitionsDoNotConfirmALostWrite) {
+  Scene scene;
+  ASSERT_TRUE(scene.pause_after(6, add_a_partition));  // It is about to write the partition.
+  scene.session.lose_writes(1, false);
+  scene.step();
+  scene.remove_topic("t");
+  scene.create_topic("t", {{1}, {1}});
+  EXPECT_NE(scene.resume(), ErrorCode::NONE);
+  EXPECT_TRUE(scene.outcome);
+  EXPECT_FALSE(scene.has_written());
 }
 
 }  // namespace
