@@ -81,11 +81,10 @@ void answer_not_controller(CallPtr call, const CreatePartitionsRequest& request)
 class Growth {
  public:
   Growth(const Parts& parts, const MutationQuota& quota, CallPtr call, Decoded<CreatePartitionsRequest> decoded)
-      : parts_(parts), quota_(quota), call_(std::move(call)), decoded_(std::move(decoded)) {}
+      : parts_(parts), quota_(quota), call_(std::move(call)), decoded_(std::move(decoded)), view_at_arrival_(parts.view.get()) {}
 
   static void run(const std::shared_ptr<Growth>& self, ErrorCode readiness) {
     if (readiness != ErrorCode::NONE) return answer_not_controller(std::move(self->call_), self->decoded_.request);
-    const ClusterViewPtr view = self->parts_.view.get();
     std::map<std::string_view, int> times;
     for (const Wanted& topic : self->decoded_.request.topics) ++times[topic.name];
     for (const Wanted& topic : self->decoded_.request.topics) {
@@ -93,7 +92,7 @@ class Growth {
       if (count == 0) continue;  // answered already
       Item& item = self->items_.emplace_back();
       item.topic = &topic;
-      if (const TopicView* known = view->topic(topic.name)) item.id = known->id;
+      if (const TopicView* known = self->view_at_arrival_->topic(topic.name)) item.id = known->id;
       if (count > 1) item.refuse({ErrorCode::INVALID_REQUEST, "Duplicate topic in request."});
       count = 0;
     }
@@ -107,7 +106,7 @@ class Growth {
  private:
   struct Item {
     const Wanted* topic = nullptr;
-    TopicId id;  // from before the reads, which can wait for seconds; zero if unknown
+    TopicId id;  // from the arrival of the request, which can wait for seconds; zero if unknown
     ErrorCode error = ErrorCode::NONE;
     std::optional<std::string> message;
 
@@ -193,6 +192,7 @@ class Growth {
   MutationQuota quota_;
   CallPtr call_;
   const Decoded<CreatePartitionsRequest> decoded_;
+  const ClusterViewPtr view_at_arrival_;
   std::vector<Item> items_;  // one for each name
 };
 

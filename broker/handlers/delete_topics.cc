@@ -2,9 +2,10 @@
 // with REQUEST_TIMED_OUT (the deletion goes on). A time-out of 0 or less does not wait and says REQUEST_TIMED_OUT.
 //
 // NOT_CONTROLLER elsewhere. With delete.topic.enable=false: TOPIC_DELETION_DISABLED, before version 3 INVALID_REQUEST. Version 5 brought error
-// messages, which stay null, version 6 topics by id (UNKNOWN_TOPIC_ID); name and id together are INVALID_REQUEST for the whole. Neither of them is
+// messages, which stay null unless ZooKeeper fails, version 6 topics by id (UNKNOWN_TOPIC_ID); name and id together are INVALID_REQUEST for the whole. Neither of them is
 // TOPIC_AUTHORIZATION_FAILED, as in Kafka. Since version 5 what exceeds controller_mutation_rate is THROTTLING_QUOTA_EXCEEDED.
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -78,9 +79,10 @@ class Deletion {
     }
     const auto gathering = Gathering::begin(self->parts_.coordination, [self] { self->answer(); });
     for (const auto& [name, i] : to_delete)
-      remove(self, std::string(name), gathering->expect<ErrorCode>([&result = self->results_[i]](ErrorCode error) {
-        const bool is_unknown_id = error == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION && !result.topic_id.is_zero();
-        result.error_code = is_unknown_id ? ErrorCode::UNKNOWN_TOPIC_ID : error;
+      remove(self, std::string(name), gathering->expect<Error>([&result = self->results_[i], &messages = self->messages_](Error error) {
+        const bool is_unknown_id = error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION && !result.topic_id.is_zero();
+        result.error_code = is_unknown_id ? ErrorCode::UNKNOWN_TOPIC_ID : error.code;
+        if (error.code == ErrorCode::UNKNOWN_SERVER_ERROR) result.error_message = messages.emplace_back(std::move(error.message));
       }));
     gathering->all_are_asked();
   }
@@ -99,18 +101,18 @@ class Deletion {
     return view_->topic(*result.name) == nullptr ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NONE;
   }
 
-  static void remove(const std::shared_ptr<Deletion>& self, const std::string& name, Function<void(ErrorCode)> settle) {
+  static void remove(const std::shared_ptr<Deletion>& self, const std::string& name, Function<void(Error)> settle) {
     const size_t partitions = self->view_->topic(name)->partitions.size();
-    if (!self->quota_.admit(partitions, self->parts_.coordination.now())) return settle(ErrorCode::THROTTLING_QUOTA_EXCEEDED);
+    if (!self->quota_.admit(partitions, self->parts_.coordination.now())) return settle({ErrorCode::THROTTLING_QUOTA_EXCEEDED, ""});
     request_topic_deletion(self->parts_.session, name, self->view_->topic(name)->id, [self, name, settle = std::move(settle)](Status status) mutable {
       const int32_t timeout_ms = self->decoded_.request.timeout_ms;
-      if (!status) return settle(status.code());
+      if (!status) return settle(status.error());
       const TopicView& topic = *self->view_->topic(name);
       audit_request(fmt::format("Topic {} marked for deletion: partition count {}, topic id {}", name, topic.partitions.size(), topic.id.str()),
                     self->parts_.requester);
-      if (timeout_ms <= 0) return settle(ErrorCode::REQUEST_TIMED_OUT);
+      if (timeout_ms <= 0) return settle({ErrorCode::REQUEST_TIMED_OUT, ""});
       self->parts_.controller.when_topic_deleted(name, Duration::millis(timeout_ms), [settle = std::move(settle)](ErrorCode gone) mutable {
-        settle(gone == ErrorCode::NONE ? gone : ErrorCode::REQUEST_TIMED_OUT);
+        settle({gone == ErrorCode::NONE ? gone : ErrorCode::REQUEST_TIMED_OUT, ""});
       });
     });
   }
@@ -128,6 +130,7 @@ class Deletion {
   const Decoded<DeleteTopicsRequest> decoded_;
   const ClusterViewPtr view_;
   std::vector<TopicResult> results_;
+  std::deque<std::string> messages_;  // the results refer to these
 };
 
 void handle(CallPtr call, Decoded<DeleteTopicsRequest> decoded, const Configuration& configuration, ViewHolder& view, ControllerRunner& controller,

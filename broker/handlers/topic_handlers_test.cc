@@ -3,6 +3,7 @@
 
 #include "broker/handlers/testing/broker_for_test.h"
 #include "broker/peers/heartbeat_responder.h"
+#include "coord/session/compare_and_set.h"
 #include "protocol/base/topic_name.h"
 #include "protocol/messages/alter_partition.h"
 #include "protocol/messages/controlled_shutdown.h"
@@ -295,6 +296,30 @@ TEST_F(TopicHandlersTest, ARecreatedTopicIsNeitherGrownNorDeletedInPlaceOfItsPre
   EXPECT_EQ(brokers_[1]->ask<DeleteTopicsResponse>(handle_delete_topics, deletion, 6)->response.responses[0].error_code,
             ErrorCode::UNKNOWN_TOPIC_ID);
   EXPECT_EQ(cluster_.zookeeper.data("/brokers/topics/x"), before);
+}
+
+TEST_F(TopicHandlersTest, ATopicRecreatedWhileTheRequestWaitsForBrokersIsNotGrown) {
+  create({new_topic("x", 2)});
+  cluster_.zookeeper.put("/brokers/ids/9", "unparsable");
+  std::vector<Grown> four{{"x", 4, std::nullopt}};
+  CreatePartitionsRequest request;
+  request.topics = four;
+  request.timeout_ms = 10000;
+  CallUnderTest call(cluster_.loop, request, 3);
+  handle_create_partitions(*brokers_[1]->services, call.take());
+  ASSERT_EQ(remove({{"x", {}}})->response.responses[0].error_code, ErrorCode::NONE);
+  cluster_.create_topic("x", {{1}});
+  cluster_.loop.advance(Duration::seconds(2));
+  EXPECT_EQ(call.answer<CreatePartitionsResponse>()->response.results[0].error_code, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+  EXPECT_EQ(brokers_[1]->node.view.get()->topic("x")->partitions.size(), 1u);
+}
+
+TEST_F(TopicHandlersTest, ADeletionThatFailsInZookeeperSaysWhy) {
+  create({new_topic("x")});
+  brokers_[1]->node.session->lose_writes(kZnodeAttemptsMax, false);
+  const auto answer = remove({{"x", {}}});
+  EXPECT_EQ(answer->response.responses[0].error_code, ErrorCode::UNKNOWN_SERVER_ERROR);
+  EXPECT_TRUE(answer->response.responses[0].error_message.value_or("").starts_with("cannot write znode /brokers/topics/x"));
 }
 
 TEST_F(TopicHandlersTest, PartitionsAreAdded) {
