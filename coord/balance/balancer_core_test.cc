@@ -77,7 +77,7 @@ TEST(BalancerCore, ACommandDoesNotReportTheMovesOfAnEarlierOne) {
 TEST(BalancerCore, ADecommissionDoesNotWaitForADeletion) {
   Even h;
   h.kill_broker(3);
-  h.cluster.handle(TopicDeletionsRequested{{"t"}});
+  h.cluster.handle(deletion_of({"t"}));
   ASSERT_TRUE(h.command(decommission(4)).ok());
   EXPECT_EQ(h.report().progress.partitions_blocked, 0);
   EXPECT_TRUE(h.broker_report(4).may_stop);

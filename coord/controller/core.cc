@@ -427,13 +427,14 @@ Effects ControllerCore::on(const TopicDeletionsRequested& event) {
   return next();
 }
 
-void ControllerCore::request_deletions(const std::set<std::string>& names) {
+void ControllerCore::request_deletions(const DeletionRequests& requests) {
   // An awaited broker may have a newer topic of the same name. The next term reads the requests
   // again.
   if (!inquiries_.awaited_brokers().empty()) return;
-  for (const std::string& name : names) {
+  for (const auto& [name, requested] : requests) {
     const TopicPicture* topic = picture_.topic(name);
-    if (!config_.delete_topics || topic == nullptr) {
+    // A request that is older than the topic was meant for a predecessor of the same name.
+    if (!config_.delete_topics || topic == nullptr || requested < topic->created) {
       void_deletions_.push_back(name);
     } else if (!picture_.is_deleting(name)) {
       reassignments_.forget_topic(name);

@@ -193,7 +193,7 @@ class ControllerCore {
   void add_topic(const TopicAssignment& topic);
   void repair_topic(const TopicAssignment& read);
   void forget_topic(const std::string& name);
-  void request_deletions(const std::set<std::string>& names);
+  void request_deletions(const DeletionRequests& requests);
   void propose_isr_changes(Effects& effects, const AlterIsrRequest& request);
   void propose_isr_change(Effects& effects, const AlterIsrRequest& request, const AlterIsr& asked,
                           AlterIsrAnswer::Partition& answer);

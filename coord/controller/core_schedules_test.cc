@@ -99,7 +99,7 @@ class Schedule : public CoreHarness {
   }
   void delete_topic() {
     deletions.insert(std::next(topics.begin(), static_cast<long>(draw(topics.size())))->first);
-    handle(TopicDeletionsRequested{deletions});
+    handle(deletion_of(deletions));
   }
   void reassign() {
     std::vector<ReassignRequest> requests;

@@ -512,7 +512,7 @@ TEST(ControllerCore, DeletionWaitsForAbsentBrokersAndSaysSo) {
   cluster.registered.erase(BrokerId(3));
   cluster.brokers();
   cluster.deletions.insert("t");
-  cluster.handle(TopicDeletionsRequested{cluster.deletions});
+  cluster.handle(deletion_of(cluster.deletions));
   EXPECT_EQ(cluster.core->deletion_waits_for("t"), std::set<BrokerId>{BrokerId(3)});
   EXPECT_EQ(cluster.core->counts().topics_ineligible_to_delete, 1u);
   const ReplicaAnswers done = {{{"t", PartitionIndex(0)}, ErrorCode::NONE}, {{"t", PartitionIndex(1)}, ErrorCode::NONE}};
@@ -538,7 +538,7 @@ TEST(ControllerCore, AnAnswerToAnEarlierStopReplicaDeletesNothing) {
   EXPECT_TRUE(cluster.topics.contains("t"));
   cluster.registered.erase(BrokerId(3));
   cluster.brokers();
-  cluster.handle(TopicDeletionsRequested{{"t"}});
+  cluster.handle(deletion_of({"t"}));
   cluster.handle(StopReplicaAnswered{BrokerId(1), BrokerEpoch(101), {{{"t", PartitionIndex(0)}, ErrorCode::KAFKA_STORAGE_ERROR}}});
   EXPECT_TRUE(cluster.core->deletion_waits_for("t").contains(BrokerId(1)));
   cluster.handle(StopReplicaAnswered{BrokerId(1), BrokerEpoch(101), {{{"t", PartitionIndex(0)}, ErrorCode::NONE}}});
@@ -857,7 +857,7 @@ TEST(ControllerCore, CountsAsKafkaDoes) {
   EXPECT_EQ(counts().active_brokers, 1u);
   EXPECT_EQ(counts().preferred_replica_imbalance, 2u) << "t-0 is led by 2";
   cluster.deletions.insert("alone");
-  cluster.handle(TopicDeletionsRequested{cluster.deletions});
+  cluster.handle(deletion_of(cluster.deletions));
   EXPECT_EQ(counts().topics_to_delete, 1u);
   EXPECT_EQ(counts().topics_ineligible_to_delete, 1u);
   EXPECT_EQ(counts().offline_partitions, 0u) << "nobody misses what is being deleted";
@@ -920,7 +920,7 @@ TEST(ControllerCore, AnOfflineReplicaIsForgottenOnceItsBrokerHasRemovedIt) {
 
 TEST(ControllerCore, ADeletionThatFailsAfterTheDiskHasRecoveredIsRepeatedOnce) {
   Cluster cluster;
-  cluster.handle(TopicDeletionsRequested{{"t"}});
+  cluster.handle(deletion_of({"t"}));
   cluster.handle(LogDirsFailed{{BrokerId(1)}});
   const auto is_repeated_after_error = [&] {
     cluster.clear();
@@ -953,7 +953,7 @@ TEST(ControllerCore, PartitionsAddedToATopicThatIsBeingDeletedAreNobodys) {
   Cluster cluster;
   cluster.registered.erase(BrokerId(3));
   cluster.brokers();
-  cluster.handle(TopicDeletionsRequested{{"t"}});
+  cluster.handle(deletion_of({"t"}));
   cluster.topics["t"].partitions[PartitionIndex(2)].replicas = ids({1, 2});
   const size_t writes = cluster.state_writes;
   cluster.handle(TopicChanged{"t", cluster.topics["t"]});
@@ -1008,7 +1008,7 @@ class RandomSchedule : public Cluster {
       case 5:
         if (topics.size() > 1) {
           deletions.insert(std::next(topics.begin(), static_cast<long>(draw(topics.size())))->first);
-          handle(TopicDeletionsRequested{deletions});
+          handle(deletion_of(deletions));
         }
         break;
       case 6: case 7: answer_removals(); break;

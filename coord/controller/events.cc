@@ -1,5 +1,6 @@
 #include "coord/controller/events.h"
 
+#include <ranges>
 #include <sstream>
 #include <utility>
 
@@ -73,7 +74,7 @@ struct Describer {
     out << "TopicChanged: " << event.name << (event.topic ? "" : " is gone");
   }
   void operator()(const TopicDeletionsRequested& event) const {
-    out << "TopicDeletionsRequested: " << listed(event.topics);
+    out << "TopicDeletionsRequested: " << listed(std::views::keys(event.topics));
   }
   void operator()(const PartitionStatesRepaired& event) const {
     out << "PartitionStatesRepaired: " << listed(event.states);

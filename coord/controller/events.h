@@ -60,6 +60,9 @@ struct TopicAssignment {
 // The content of /cluster/quokka_removed_replicas.
 using RecordedRemovals = std::map<BrokerId, std::map<TopicPartition, znodes::RemovedReplica>>;
 
+// Children of /admin/delete_topics, each with the zxid that created it.
+using DeletionRequests = std::map<std::string, int64_t>;
+
 // This broker has won the controller election and has read the cluster state. Every core receives
 // this event first, and only once.
 struct ControllerElected {
@@ -74,7 +77,7 @@ struct ControllerElected {
   std::set<TopicPartition> unreadable;  // partitions whose state znode exists but cannot be parsed
   // For each broker, the zxid of the oldest partition state that has it in the ISR.
   std::map<BrokerId, BrokerEpoch> in_sync_since;
-  std::set<std::string> deletions;                   // children of /admin/delete_topics
+  DeletionRequests deletions;
   std::vector<TopicPartition> preferred_election;    // content of /admin/preferred_replica_election
   std::map<TopicPartition, Replicas> reassignments;  // content of /admin/reassign_partitions
   std::set<BrokerId> maintenance;                    // see MaintenanceChanged
@@ -106,7 +109,7 @@ struct TopicChanged {
 // The deletion of topics was requested. The core already knows every topic that existed when the
 // requests were read.
 struct TopicDeletionsRequested {
-  std::set<std::string> topics;  // all children of /admin/delete_topics
+  DeletionRequests topics;  // may omit the topics that are already being deleted
 };
 
 // State znodes that could not be parsed (Picture::unreadable) were repaired or removed.

@@ -17,7 +17,7 @@ TEST(ControllerEvent, IsDescribedByItsNameAndMainFields) {
 
 TEST(ControllerEvent, LongListsAreCut) {
   TopicDeletionsRequested event;
-  for (char name = 'a'; name < 'm'; ++name) event.topics.insert(std::string(1, name));
+  for (char name = 'a'; name < 'm'; ++name) event.topics[std::string(1, name)] = 1;
   EXPECT_EQ(describe(event), "TopicDeletionsRequested: a, b, c, d, e, f, g, h, i, j and 2 more");
 }
 

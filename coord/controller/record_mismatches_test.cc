@@ -267,7 +267,7 @@ TEST_F(RecordMismatchesTest, ALogThatWasReassignedAwayIsRemovedAfterItsTopic) {
   restore();
   elect_uncleanly();
   handle(ReassignmentZnodeChanged{{{tp_, {kOne, kTwo}}}});
-  handle(TopicDeletionsRequested{{"t"}});
+  handle(deletion_of({"t"}));
   for (const BrokerId id : {kOne, kTwo})
     handle(StopReplicaAnswered{id, registered.at(id), {{tp_, ErrorCode::NONE}}});
   ASSERT_TRUE(topics.empty());
@@ -334,7 +334,7 @@ TEST_F(RecordMismatchesTest, ADistrustedLogDoesNotBlockTheDeletionOfItsTopic) {
   stop(kKafka);
   restore();
   elect_uncleanly();
-  handle(TopicDeletionsRequested{{"t"}});
+  handle(deletion_of({"t"}));
   start(kKafka);
   EXPECT_EQ(requests_to(kKafka), "remove;");
   EXPECT_TRUE(core->deletion_waits_for("t").empty());

@@ -47,7 +47,7 @@ class RemovedReplicasTest : public ::testing::Test, public CoreHarness {
     handle(StopReplicaAnswered{id, registered.at(id), {{kPartition, error}}});
   }
   void delete_topic() {
-    handle(TopicDeletionsRequested{deletions = {"t"}});
+    handle(deletion_of(deletions = {"t"}));
     respond(kLeader);
   }
   void retire() { handle(RetiredBrokersChanged{retired = {kLost}}); }

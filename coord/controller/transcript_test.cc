@@ -86,7 +86,7 @@ class Transcript {
       harness_.handle(TopicChanged{words[0], harness_.topics[words[0]]});
     } else if (verb == "delete") {
       harness_.deletions.insert(words.at(0));
-      harness_.handle(TopicDeletionsRequested{harness_.deletions});
+      harness_.handle(deletion_of(harness_.deletions));
     } else if (verb == "stopped" || verb == "answered") {
       const ErrorCode error = verb == "stopped" ? ErrorCode::NONE : ErrorCode::KAFKA_STORAGE_ERROR;
       ReplicaAnswers partitions;

@@ -48,8 +48,8 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
     if (!wanted) return done_(wanted.error());
     write_ = *std::move(wanted);
     if (write_.ops.empty() && !write_.notification) return done_({});
-    if (options_.guard)
-      write_.ops.insert(write_.ops.begin(), ZkOp::check(options_.guard->path, kAnyVersion));
+    for (const std::string& path : options_.guard.paths)
+      write_.ops.insert(write_.ops.begin(), ZkOp::check(path, kAnyVersion));
     send(true);
   }
 
@@ -75,8 +75,8 @@ class ZnodeUpdate : public std::enable_shared_from_this<ZnodeUpdate> {
     if (!failed) return fail("write", outcome);
     if (*failed == write_.ops.size()) return on_notification_failed(outcome, may_create_parent);
     const ZkOp& op = write_.ops[*failed];
-    if (options_.guard && *failed == 0 && outcome == ZkOutcome::no_node)
-      return done_(options_.guard->if_missing);
+    if (*failed < options_.guard.paths.size() && outcome == ZkOutcome::no_node)
+      return done_(options_.guard.if_missing);
     if (op.path != path_)
       return done_(write_.if_check_fails.value_or(zookeeper_error("check", op.path, outcome)));
     const bool creates = op.kind == ZkOp::Kind::create;

@@ -49,9 +49,9 @@ struct ZnodeWrite {
 // Is called once for each attempt. An error ends the update.
 using ZnodeEdit = Function<Result<ZnodeWrite>(const StoredZnode& now)>;
 
-// A znode that must still exist when ZooKeeper performs the write.
+// Znodes that must still exist when ZooKeeper performs the write.
 struct ZnodeGuard {
-  std::string path;
+  std::vector<std::string> paths;
   Error if_missing;
 };
 
@@ -60,7 +60,7 @@ struct ZnodeUpdateOptions {
   Function<void(Task then)> prepare{};
   // The update ends with this error if its read or write fails because the session has expired.
   std::optional<Error> if_session_expires{};
-  std::optional<ZnodeGuard> guard{};
+  ZnodeGuard guard{};
 };
 
 // Each conflict means that another writer has succeeded, so this many simultaneous writers all do.

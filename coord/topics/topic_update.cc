@@ -10,6 +10,7 @@
 #include "coord/session/ensure_path.h"
 #include "coord/znodes/paths.h"
 #include "coord/znodes/topic.h"
+#include "protocol/base/log.h"
 #include "protocol/base/topic_name.h"
 
 namespace quokka {
@@ -35,6 +36,10 @@ void remove_guard(ZookeeperSession& session, const std::string& path, Task done)
     if (outcome == ZkOutcome::session_expired)
       session.call_after(Duration::seconds(1),
                          [&session, path] { remove_guard(session, path, [] {}); });
+    else if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node)
+      log_warn_every(Duration::seconds(60),
+                     "Cannot remove znode {}, which remains until the ZooKeeper session ends: {}",
+                     path, name(outcome));
     done();
   };
   session.remove(path, kAnyVersion, std::move(on_removed));
@@ -80,7 +85,9 @@ class TopicUpdate : public std::enable_shared_from_this<TopicUpdate> {
       const std::string deletion = znodes::delete_topic_path(name_);
       look_up(deletion, [this, state, deletion](const std::optional<ZnodeStat>& is_requested) {
         read_topic([this, state, deletion, is_requested] {
-          is_requested ? run_update(deletion) : create_guard(state);
+          if (!is_requested) return create_guard(state);
+          // Kafka removes the topic's znodes and its config before the mark.
+          run_update({deletion, znodes::topic_path(name_)});
         });
       });
     });
@@ -150,12 +157,12 @@ class TopicUpdate : public std::enable_shared_from_this<TopicUpdate> {
   // The creation of the guard may itself have been delayed until the topic was recreated.
   void verify() {
     look_up(znodes::topic_path(name_), [this](const std::optional<ZnodeStat>& topic) {
-      topic && topic->czxid == created_ ? run_update(guard_) : finish(was_deleted(name_));
+      topic && topic->czxid == created_ ? run_update({guard_}) : finish(was_deleted(name_));
     });
   }
 
-  void run_update(const std::string& guard) {
-    update_({guard, was_deleted(name_)},
+  void run_update(std::vector<std::string> guards) {
+    update_({std::move(guards), was_deleted(name_)},
             [self = shared_from_this()](Status status) { self->finish(std::move(status)); });
   }
 

@@ -20,7 +20,8 @@ Status check_same_topic(std::string_view name, const TopicId& meant, const Topic
 //
 // The write checks an ephemeral znode that this function creates below the topic's and removes
 // afterwards. Nobody can delete the topic without removing that znode. If the topic is marked for
-// deletion, the write checks that mark instead, and so can reach a successor that is marked too.
+// deletion, the write checks that mark and the topic instead, and so can reach a successor that is
+// marked too.
 void update_for_topic(ZookeeperSession& session, std::string name, const TopicId& meant,
                       std::string path, ZnodeEdit edit, Function<void(Status)> done,
                       ZnodeUpdateOptions options = {});

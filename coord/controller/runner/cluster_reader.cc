@@ -177,6 +177,22 @@ void ClusterReader::brokers(Function<void(Brokers)> done) {
   });
 }
 
+void ClusterReader::deletion_requests(std::set<std::string> known, Function<void(DeletionRequests)> done) {
+  auto on_listed = [self = shared_from_this(), known = std::move(known), done = std::move(done)](std::vector<std::string> names) mutable {
+    std::erase_if(names, [&](const std::string& name) { return known.contains(name); });
+    std::vector<std::string> paths;
+    for (const std::string& name : names) paths.push_back(znodes::delete_topic_path(name));
+    const auto found = std::make_shared<DeletionRequests>();
+    self->get_all(
+        std::move(paths), Watch::no,
+        [found, names = std::move(names)](size_t index, ZkOutcome outcome, ZnodeData, const ZnodeStat& stat) {
+          if (outcome == ZkOutcome::ok) found->emplace(names[index], stat.czxid);
+        },
+        [found, done = std::move(done)]() mutable { done(std::move(*found)); });
+  };
+  children(std::string(znodes::kDeleteTopics), std::move(on_listed));
+}
+
 void ClusterReader::topics(std::vector<std::string> names, Function<void(std::vector<TopicAssignment>)> done) {
   struct Reading {
     std::vector<std::string> names;

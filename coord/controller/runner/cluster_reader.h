@@ -35,6 +35,8 @@ class ClusterReader : public std::enable_shared_from_this<ClusterReader> {
   };
   // /brokers/ids and each broker, with watches.
   void brokers(Function<void(Brokers)> done);
+  // The children of /admin/delete_topics other than the `known` ones, with a watch on the list.
+  void deletion_requests(std::set<std::string> known, Function<void(DeletionRequests)> done);
   // The given topics, with watches. Missing ones, gone since they were listed, are left out.
   void topics(std::vector<std::string> names, Function<void(std::vector<TopicAssignment>)> done);
   // One topic with a watch. Neither there nor gone: it cannot be understood.

@@ -103,9 +103,13 @@ struct Scene : RunnerCluster {
   }
 
   // This is what `deleteall` does in the ZooKeeper shell.
-  void remove_by_hand() {
+  void erase_topic() {
     for (const std::string& path : zookeeper.paths() | std::views::reverse)
       if (path.starts_with(kTopic) || path == kConfig) zookeeper.erase(path);
+  }
+
+  void remove_by_hand() {
+    erase_topic();
     loop.run_ready();
   }
 
@@ -307,6 +311,72 @@ TEST(RecreatedTopicPartitions, ASuccessorsPartitionsDoNotConfirmALostWrite) {
   EXPECT_NE(scene.resume(), ErrorCode::NONE);
   EXPECT_TRUE(scene.outcome);
   EXPECT_FALSE(scene.has_written());
+}
+
+// Kafka removes the mark last.
+TEST(RecreatedTopicConfig, IsNotWrittenBetweenTheRemovalsOfTopicAndMark) {
+  Scene scene;
+  scene.stop(1);
+  scene.zookeeper.put("/controller", znodes::encode(znodes::Controller{BrokerId(1), {1}, -1}));
+  scene.zookeeper.put(kDeletion, std::nullopt);
+  ASSERT_TRUE(scene.pause_after(3, shorten_retention));  // It has read the mark and the topic.
+  scene.remove_by_hand();
+  expect_change_to_fail(scene);
+}
+
+TEST(OutdatedDeletionMark, IsRemovedOnceTheTopicIsRemovedByHand) {
+  Scene scene;
+  scene.begin_deletion();
+  scene.remove_by_hand();
+  EXPECT_FALSE(scene.zookeeper.has(kDeletion));
+}
+
+// The broker that delays the deletion is down, so that it does not delay the successor too.
+struct StuckDeletion : Scene {
+  StuckDeletion() : Scene(2) {
+    zookeeper.put(kDeletion, std::nullopt);
+    loop.run_ready();
+  }
+
+  // The controller does not run between the removal and the creation.
+  void replace_topic() {
+    erase_topic();
+    znodes::Topic successor;
+    successor.id = TopicId::from_random(1, 2);
+    successor.partitions[PartitionIndex(0)] = {BrokerId(1)};
+    zookeeper.put(kTopic, znodes::encode(successor));
+  }
+
+  void expect_successor_to_stay() {
+    remove_topic("other");  // The controller reads all marks again.
+    EXPECT_TRUE(zookeeper.has(znodes::partition_state_path("t", PartitionIndex(0))));
+    EXPECT_FALSE(zookeeper.has(kDeletion));
+  }
+};
+
+TEST(OutdatedDeletionMark, DoesNotDeleteASuccessor) {
+  StuckDeletion scene;
+  scene.replace_topic();
+  scene.loop.run_ready();
+  scene.expect_successor_to_stay();
+}
+
+TEST(OutdatedDeletionMark, DoesNotDeleteASuccessorUnderTheNextController) {
+  StuckDeletion scene;
+  scene.stop(1);
+  scene.replace_topic();
+  scene.start(1);
+  scene.expect_successor_to_stay();
+}
+
+TEST(OutdatedDeletionMark, ANewMarkStillDeletesTheSuccessor) {
+  StuckDeletion scene;
+  scene.zookeeper.erase(kDeletion);
+  scene.replace_topic();
+  scene.zookeeper.put(kDeletion, std::nullopt);
+  scene.loop.run_ready();
+  EXPECT_FALSE(scene.zookeeper.has(kTopic));
+  EXPECT_FALSE(scene.zookeeper.has(kDeletion));
 }
 
 }  // namespace

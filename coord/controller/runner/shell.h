@@ -153,7 +153,9 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void take_event();
   void event_over();
   void read_brokers();
-  void read_topics();
+  void read_deletions();
+  void read_topics(DeletionRequests deletions);
+  void reconsider_deletion(const std::string& topic);
   void read_topic(const std::string& name);
   void read_repaired_states();
   void watch_unreadable_states();

@@ -66,7 +66,8 @@ void ControllerRunner::Shell::take_event() {
   if (std::exchange(marks_.suspicions, false)) return perform(decide(SuspicionsChanged{suspicions_}));
   if (std::exchange(marks_.postponed_metadata, false)) return perform(decide(PostponedMetadataDue{}));
   if (deltas_->has_outdated()) return perform(decide(MetadataOutdated{deltas_->take_outdated()}));
-  if (marks_.deletions || marks_.topics) return read_topics();
+  if (marks_.deletions) return read_deletions();
+  if (marks_.topics) return read_topics({});
   if (!marks_.changed_topics.empty()) {
     auto first = marks_.changed_topics.extract(marks_.changed_topics.begin());
     return read_topic(first.value());
@@ -135,26 +136,35 @@ void ControllerRunner::Shell::log_brokers(const std::vector<LiveBroker>& brokers
   for (BrokerId id : gone) log_info("Broker {} has stopped or failed: it is not registered in ZooKeeper any more", id);
 }
 
-void ControllerRunner::Shell::read_topics() {
-  const bool deletions = marks_.deletions;
-  marks_.deletions = marks_.topics = false;
-  // Deletions are read first: the topics they name are then among those read.
-  auto asked = std::make_shared<TopicDeletionsRequested>();
-  if (deletions)
-    reader_->children(std::string(znodes::kDeleteTopics),
-                      in_term([asked](Shell&, std::vector<std::string> names) { asked->topics.insert(names.begin(), names.end()); }));
-  reader_->children(std::string(znodes::kTopics), in_term([asked, deletions](Shell& self, std::vector<std::string> names) {
+// Deletions are read first: the topics they name are then among those read.
+void ControllerRunner::Shell::read_deletions() {
+  marks_.deletions = false;
+  reader_->deletion_requests(core_->picture().deleting(), in_term([](Shell& self, DeletionRequests requests) { self.read_topics(std::move(requests)); }));
+}
+
+void ControllerRunner::Shell::read_topics(DeletionRequests deletions) {
+  marks_.topics = false;
+  auto asked = std::make_shared<TopicDeletionsRequested>(std::move(deletions));
+  reader_->children(std::string(znodes::kTopics), in_term([asked](Shell& self, std::vector<std::string> names) {
                       auto all = std::make_shared<std::set<std::string>>(names.begin(), names.end());
                       std::erase_if(names, [&](const std::string& name) { return self.core_->picture().topic(name) != nullptr; });
-                      self.reader_->topics(std::move(names), self.in_term([asked, all, deletions](Shell& again, std::vector<TopicAssignment> found) {
+                      self.reader_->topics(std::move(names), self.in_term([asked, all](Shell& again, std::vector<TopicAssignment> found) {
                         again.offer_ids(found);
                         for (const TopicAssignment& topic : found) again.audit_new_partitions(topic);
-                        if (deletions) again.waiting_.push_front({[&again, asked] { again.perform(again.decide(*asked)); }, nullptr});
+                        if (!asked->topics.empty()) again.waiting_.push_front({[&again, asked] { again.perform(again.decide(*asked)); }, nullptr});
                         for (const auto& [name, topic] : again.core_->picture().topics())
-                          if (!all->contains(name)) again.log_removed_topic(name);
+                          if (!all->contains(name)) {
+                            again.log_removed_topic(name);
+                            again.reconsider_deletion(name);
+                          }
                         again.perform(again.decide(TopicsChanged{std::move(*all), std::move(found)}));
                       }));
                     }));
+}
+
+// If somebody removes a topic's znode during its deletion, the request remains and no watch reports it. It would block the name.
+void ControllerRunner::Shell::reconsider_deletion(const std::string& topic) {
+  if (core_->picture().is_deleting(topic)) marks_.deletions = true;
 }
 
 void ControllerRunner::Shell::audit_new_partitions(const TopicAssignment& topic) const {
@@ -180,6 +190,7 @@ void ControllerRunner::Shell::read_topic(const std::string& name) {
                    self.offer_ids(read);
                    if (!read.empty()) self.audit_new_partitions(read.front());
                    if (read.empty() && self.core_->picture().topic(name) != nullptr) self.log_removed_topic(name);
+                   self.reconsider_deletion(name);
                    self.perform(self.decide(TopicChanged{name, read.empty() ? std::nullopt : std::optional(std::move(read.front()))}));
                  }));
 }
@@ -311,8 +322,8 @@ void ControllerRunner::Shell::log_effects(const Effects& effects) {
              removal.replicas ? "done" : "refused or replaced");
   for (const std::string& topic : effects.deletion_request_removals)
     log_warn(
-        "Ignoring and removing the request {} to delete topic {}: the topic does not exist, its znode cannot be parsed, or "
-        "delete.topic.enable is false",
+        "Ignoring and removing the request {} to delete topic {}: the topic does not exist, it was created after the request, its "
+        "znode cannot be parsed, or delete.topic.enable is false",
         znodes::delete_topic_path(topic), topic);
   for (const RemovalRecordWrite& write : effects.removal_records)
     if (write.record.empty())

@@ -56,7 +56,7 @@ Async<ControllerElected> ControllerRunner::Shell::read_everything() {
   const auto reassignments = async_call<std::map<TopicPartition, Replicas>>(loop, &ClusterReader::reassignments, *reader_);
   for (const std::string_view parent : {znodes::kLogDirEventNotification, znodes::kIsrChangeNotification})
     reader_->children(std::string(parent), in_term([parent](Shell& self, const Names& found) { self.remove_notifications(parent, found); }));
-  const auto deletions = async_call<Names>(loop, &ClusterReader::children, *reader_, std::string(znodes::kDeleteTopics));
+  const auto deletions = async_call<DeletionRequests>(loop, &ClusterReader::deletion_requests, *reader_, std::set<std::string>());
   // The first stamp covers the states that earlier controllers have written, but not sent.
   const auto stamp = async_call<bool>(loop, &Shell::raise_term_stamp, *this);
   const auto known_brokers = async_call<ZnodeData>(loop, &ClusterReader::data, *reader_, std::string(znodes::kKnownBrokers));
@@ -76,8 +76,7 @@ Async<ControllerElected> ControllerRunner::Shell::read_everything() {
   auto election = co_await preferred;
   elected.preferred_election = std::move(election.second);
   elected.reassignments = co_await reassignments;
-  const Names deleted = co_await deletions;
-  elected.deletions.insert(deleted.begin(), deleted.end());
+  elected.deletions = co_await deletions;
   const Names names = co_await async_call<Names>(loop, &ClusterReader::children, *reader_, std::string(znodes::kTopics));
   elected.topics = co_await async_call<std::vector<TopicAssignment>>(loop, &ClusterReader::topics, *reader_, names);
   offer_ids(elected.topics);

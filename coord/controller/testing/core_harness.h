@@ -1,6 +1,7 @@
 // For tests: a controller's core with a model of the znodes around it, which performs Effects to their end and tells what it did, line by line.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
@@ -22,6 +23,13 @@ inline std::string str(const Assignment& assignment) {
   if (!assignment.adding.empty()) text += " adding " + str(assignment.adding);
   if (!assignment.removing.empty()) text += " removing " + str(assignment.removing);
   return text;
+}
+
+// Returns the event for requests that are newer than any topic.
+inline TopicDeletionsRequested deletion_of(const std::set<std::string>& topics) {
+  TopicDeletionsRequested event;
+  for (const std::string& topic : topics) event.topics[topic] = INT64_MAX;
+  return event;
 }
 
 class CoreHarness {
@@ -94,7 +102,7 @@ class CoreHarness {
     for (const auto& [name, topic] : topics) elected.topics.push_back(topic);
     elected.states = states;
     elected.in_sync_since = in_sync_since;
-    elected.deletions = deletions;
+    elected.deletions = deletion_of(deletions).topics;
     elected.preferred_election = preferred_election;
     elected.reassignments = reassignments;
     elected.retired = retired;
