@@ -2,7 +2,7 @@
 // with REQUEST_TIMED_OUT (the deletion goes on). A time-out of 0 or less does not wait and says REQUEST_TIMED_OUT.
 //
 // NOT_CONTROLLER elsewhere. With delete.topic.enable=false: TOPIC_DELETION_DISABLED, before version 3 INVALID_REQUEST. Version 5 brought error
-// messages, which stay null unless ZooKeeper fails, version 6 topics by id (UNKNOWN_TOPIC_ID); name and id together are INVALID_REQUEST for the whole. Neither of them is
+// messages, which stay null unless ZooKeeper fails, version 6 topics by id (UNKNOWN_TOPIC_ID); name and id together are INVALID_REQUEST for the whole. A topic with neither is
 // TOPIC_AUTHORIZATION_FAILED, as in Kafka. Since version 5 what exceeds controller_mutation_rate is THROTTLING_QUOTA_EXCEEDED.
 #include <algorithm>
 #include <deque>

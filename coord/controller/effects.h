@@ -173,8 +173,8 @@ struct Effects {
   std::vector<StateWrite> state_writes;
   std::vector<AssignmentWrite> assignment_writes;
   std::vector<TopicRemoval> topic_removals;
-  // Entries to remove from /admin/delete_topics, because the topic does not exist or
-  // delete.topic.enable is false.
+  // Entries to remove from /admin/delete_topics, because the topic does not exist or is newer than
+  // the entry, or because delete.topic.enable is false.
   std::vector<std::string> deletion_request_removals;
   bool remove_preferred_election = false;  // delete /admin/preferred_replica_election
   std::vector<ReassignmentRemoval> reassignment_removals;

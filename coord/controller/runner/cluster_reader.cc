@@ -99,12 +99,15 @@ struct ClusterReader::Batch {
   Watch watch = Watch::no;
   Function<void(size_t, ZkOutcome, ZnodeData, const ZnodeStat&)> each;
   Task all;
+  IfDenied if_denied = IfDenied::fail;
   size_t started = 0;
   size_t finished = 0;
 };
 
-void ClusterReader::get_all(std::vector<std::string> paths, Watch watch, Function<void(size_t, ZkOutcome, ZnodeData, const ZnodeStat&)> each, Task all) {
+void ClusterReader::get_all(std::vector<std::string> paths, Watch watch, Function<void(size_t, ZkOutcome, ZnodeData, const ZnodeStat&)> each, Task all,
+                            IfDenied if_denied) {
   auto batch = std::make_shared<Batch>();
+  batch->if_denied = if_denied;
   batch->paths = std::move(paths);
   batch->watch = watch;
   batch->each = std::move(each);
@@ -116,7 +119,8 @@ void ClusterReader::get_all(std::vector<std::string> paths, Watch watch, Functio
 void ClusterReader::get_next(const std::shared_ptr<Batch>& batch) {
   const size_t index = batch->started++;
   session_.get(batch->paths[index], batch->watch, [self = shared_from_this(), batch, index](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
-    if (!self->check(outcome, batch->paths[index])) return;
+    const bool is_reported = outcome == ZkOutcome::no_auth && batch->if_denied == IfDenied::report;
+    if (!self->check(is_reported ? ZkOutcome::ok : outcome, batch->paths[index])) return;
     batch->each(index, outcome, std::move(data), stat);
     if (++batch->finished == batch->paths.size())
       batch->all();
@@ -187,8 +191,11 @@ void ClusterReader::deletion_requests(std::set<std::string> known, Function<void
         std::move(paths), Watch::no,
         [found, names = std::move(names)](size_t index, ZkOutcome outcome, ZnodeData, const ZnodeStat& stat) {
           if (outcome == ZkOutcome::ok) found->emplace(names[index], stat.czxid);
+          if (outcome == ZkOutcome::no_auth)
+            log_error_every(Duration::seconds(10), "Ignoring the request {} to delete a topic, because its ACL does not let the brokers read it. "
+                            "Remove that znode, and delete the topic again", znodes::delete_topic_path(names[index]));
         },
-        [found, done = std::move(done)]() mutable { done(std::move(*found)); });
+        [found, done = std::move(done)]() mutable { done(std::move(*found)); }, IfDenied::report);
   };
   children(std::string(znodes::kDeleteTopics), std::move(on_listed));
 }

@@ -48,12 +48,13 @@ struct Scene : RunnerCluster {
     id = znodes::parse_topic("t", *zookeeper.data(kTopic))->id;
   }
 
-  void step() {
-    session.release();
-    while (session.waiting() > 0) loop.run_one();
-    session.hold();
+  void step(FakeSession& paused) {
+    paused.release();
+    while (paused.waiting() > 0) loop.run_one();
+    paused.hold();
     loop.run_ready();
   }
+  void step() { step(session); }
 
   // Returns false if ZooKeeper has performed the change's write within these operations.
   bool pause_after(size_t operations, const Change& change) {
@@ -111,6 +112,15 @@ struct Scene : RunnerCluster {
   void remove_by_hand() {
     erase_topic();
     loop.run_ready();
+  }
+
+  // The controller does not run between the removal and the creation.
+  void replace_topic() {
+    erase_topic();
+    znodes::Topic successor;
+    successor.id = TopicId::from_random(1, 2);
+    successor.partitions[PartitionIndex(0)] = {BrokerId(1)};
+    zookeeper.put(kTopic, znodes::encode(successor));
   }
 
   ErrorCode resume() {
@@ -338,15 +348,6 @@ struct StuckDeletion : Scene {
     loop.run_ready();
   }
 
-  // The controller does not run between the removal and the creation.
-  void replace_topic() {
-    erase_topic();
-    znodes::Topic successor;
-    successor.id = TopicId::from_random(1, 2);
-    successor.partitions[PartitionIndex(0)] = {BrokerId(1)};
-    zookeeper.put(kTopic, znodes::encode(successor));
-  }
-
   void expect_successor_to_stay() {
     remove_topic("other");  // The controller reads all marks again.
     EXPECT_TRUE(zookeeper.has(znodes::partition_state_path("t", PartitionIndex(0))));
@@ -377,6 +378,53 @@ TEST(OutdatedDeletionMark, ANewMarkStillDeletesTheSuccessor) {
   scene.loop.run_ready();
   EXPECT_FALSE(scene.zookeeper.has(kTopic));
   EXPECT_FALSE(scene.zookeeper.has(kDeletion));
+}
+
+// The controller is paused between any two of its operations while the topic is replaced.
+TEST(OutdatedDeletionMark, DoesNotCancelTheDeletionOfASuccessor) {
+  for (int operations = 0; operations < 4; ++operations) {
+    SCOPED_TRACE(operations);
+    Scene scene;
+    FakeSession& controller = *scene.nodes.at(1)->session;
+    controller.hold();
+    scene.zookeeper.put(kDeletion, std::nullopt);
+    scene.loop.run_ready();
+    for (int i = 0; i < operations; ++i) scene.step(controller);
+    scene.zookeeper.erase(kDeletion);
+    scene.replace_topic();
+    scene.zookeeper.put(kDeletion, std::nullopt);
+    controller.release();
+    scene.loop.run_ready();
+    EXPECT_FALSE(scene.zookeeper.has(kTopic));
+    EXPECT_FALSE(scene.zookeeper.has(kDeletion));
+  }
+}
+
+TEST(DeletionMark, AnUnreadableOneDoesNotEndTheTerm) {
+  Scene scene;
+  const ZnodeData epoch = scene.zookeeper.data("/controller_epoch");
+  scene.zookeeper.deny_reading(kDeletion);
+  scene.zookeeper.put(kDeletion, std::nullopt);
+  scene.remove_topic("other");
+  EXPECT_TRUE(scene.zookeeper.has(kTopic));
+  EXPECT_EQ(scene.controller(), 1);
+  EXPECT_EQ(scene.zookeeper.data("/controller_epoch"), epoch);
+}
+
+TEST(DeletionMark, AStreamOfThemDoesNotStarveOtherChanges) {
+  Scene scene;
+  FakeSession& controller = *scene.nodes.at(1)->session;
+  controller.hold();
+  scene.zookeeper.put(znodes::delete_topic_path("first"), std::nullopt);
+  scene.loop.run_ready();
+  znodes::Topic grown = *znodes::parse_topic("t", *scene.zookeeper.data(kTopic));
+  grown.partitions[PartitionIndex(1)] = {BrokerId(1)};
+  scene.zookeeper.put(kTopic, znodes::encode(grown));
+  for (int operations = 0; operations < 20; ++operations) {
+    scene.zookeeper.put(znodes::delete_topic_path(std::to_string(operations)), std::nullopt);
+    scene.step(controller);
+  }
+  EXPECT_TRUE(scene.zookeeper.has(znodes::partition_state_path("t", PartitionIndex(1))));
 }
 
 }  // namespace

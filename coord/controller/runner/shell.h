@@ -94,12 +94,13 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
     bool suspicions = false;
     bool postponed_metadata = false;
     bool topics = false;
-    bool deletions = false;
+    bool deletions = false;  // read_deletions() waits in line
     bool log_dirs = false;
     bool preferred = false;
     bool reassignments = false;
     std::set<std::string> changed_topics;
     std::set<TopicPartition> unreadable_states;  // of Picture::unreadable
+    DeletionRequests new_deletions;              // they have been read, and the core gets them next
   };
 
   // ---- Election (shell_election.cc). A step whose term is over does nothing.
@@ -153,8 +154,10 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void take_event();
   void event_over();
   void read_brokers();
+  void queue_deletions();
   void read_deletions();
-  void read_topics(DeletionRequests deletions);
+  void read_topics();
+  void decide_deletions();
   void reconsider_deletion(const std::string& topic);
   void read_topic(const std::string& name);
   void read_repaired_states();

@@ -25,7 +25,7 @@ void ControllerRunner::Shell::on_watch(WatchEvent, const std::string& path) {
   } else if (path == znodes::kTopics) {
     marks_.topics = true;
   } else if (path == znodes::kDeleteTopics) {
-    marks_.deletions = true;
+    queue_deletions();
   } else if (path == znodes::kLogDirEventNotification) {
     marks_.log_dirs = true;
   } else if (path == znodes::kPreferredReplicaElection) {
@@ -66,8 +66,8 @@ void ControllerRunner::Shell::take_event() {
   if (std::exchange(marks_.suspicions, false)) return perform(decide(SuspicionsChanged{suspicions_}));
   if (std::exchange(marks_.postponed_metadata, false)) return perform(decide(PostponedMetadataDue{}));
   if (deltas_->has_outdated()) return perform(decide(MetadataOutdated{deltas_->take_outdated()}));
-  if (marks_.deletions) return read_deletions();
-  if (marks_.topics) return read_topics({});
+  if (!marks_.new_deletions.empty()) return decide_deletions();
+  if (marks_.topics) return read_topics();
   if (!marks_.changed_topics.empty()) {
     auto first = marks_.changed_topics.extract(marks_.changed_topics.begin());
     return read_topic(first.value());
@@ -136,22 +136,28 @@ void ControllerRunner::Shell::log_brokers(const std::vector<LiveBroker>& brokers
   for (BrokerId id : gone) log_info("Broker {} has stopped or failed: it is not registered in ZooKeeper any more", id);
 }
 
+// Unlike other marks, this one waits in line, so that a stream of deletions does not starve the requests of brokers and clients.
+void ControllerRunner::Shell::queue_deletions() {
+  if (!std::exchange(marks_.deletions, true)) post([this] { read_deletions(); }, nullptr);
+}
+
 // Deletions are read first: the topics they name are then among those read.
 void ControllerRunner::Shell::read_deletions() {
   marks_.deletions = false;
-  reader_->deletion_requests(core_->picture().deleting(), in_term([](Shell& self, DeletionRequests requests) { self.read_topics(std::move(requests)); }));
+  reader_->deletion_requests(core_->picture().deleting(), in_term([](Shell& self, DeletionRequests requests) {
+    self.marks_.new_deletions = std::move(requests);
+    self.read_topics();
+  }));
 }
 
-void ControllerRunner::Shell::read_topics(DeletionRequests deletions) {
+void ControllerRunner::Shell::read_topics() {
   marks_.topics = false;
-  auto asked = std::make_shared<TopicDeletionsRequested>(std::move(deletions));
-  reader_->children(std::string(znodes::kTopics), in_term([asked](Shell& self, std::vector<std::string> names) {
+  reader_->children(std::string(znodes::kTopics), in_term([](Shell& self, std::vector<std::string> names) {
                       auto all = std::make_shared<std::set<std::string>>(names.begin(), names.end());
                       std::erase_if(names, [&](const std::string& name) { return self.core_->picture().topic(name) != nullptr; });
-                      self.reader_->topics(std::move(names), self.in_term([asked, all](Shell& again, std::vector<TopicAssignment> found) {
+                      self.reader_->topics(std::move(names), self.in_term([all](Shell& again, std::vector<TopicAssignment> found) {
                         again.offer_ids(found);
                         for (const TopicAssignment& topic : found) again.audit_new_partitions(topic);
-                        if (!asked->topics.empty()) again.waiting_.push_front({[&again, asked] { again.perform(again.decide(*asked)); }, nullptr});
                         for (const auto& [name, topic] : again.core_->picture().topics())
                           if (!all->contains(name)) {
                             again.log_removed_topic(name);
@@ -162,9 +168,16 @@ void ControllerRunner::Shell::read_topics(DeletionRequests deletions) {
                     }));
 }
 
-// If somebody removes a topic's znode during its deletion, the request remains and no watch reports it. It would block the name.
+// A topic whose znode has changed may have been recreated, with or without its request. The request is read again after that znode.
+void ControllerRunner::Shell::decide_deletions() {
+  for (const std::string& name : marks_.changed_topics)
+    if (marks_.new_deletions.erase(name) != 0) queue_deletions();
+  perform(decide(TopicDeletionsRequested{std::exchange(marks_.new_deletions, {})}));
+}
+
+// Called when a topic's znode has changed. If somebody has removed it during the deletion, the request remains and would block the name.
 void ControllerRunner::Shell::reconsider_deletion(const std::string& topic) {
-  if (core_->picture().is_deleting(topic)) marks_.deletions = true;
+  if (core_->picture().is_deleting(topic)) queue_deletions();
 }
 
 void ControllerRunner::Shell::audit_new_partitions(const TopicAssignment& topic) const {
@@ -321,10 +334,10 @@ void ControllerRunner::Shell::log_effects(const Effects& effects) {
     log_info("Removing the request to reassign partition {1} from {0}: it is {2}", znodes::kReassignPartitions, removal.tp,
              removal.replicas ? "done" : "refused or replaced");
   for (const std::string& topic : effects.deletion_request_removals)
-    log_warn(
-        "Ignoring and removing the request {} to delete topic {}: the topic does not exist, it was created after the request, its "
-        "znode cannot be parsed, or delete.topic.enable is false",
-        znodes::delete_topic_path(topic), topic);
+    log_warn("Ignoring and removing the request {} to delete topic {}: {}", znodes::delete_topic_path(topic), topic,
+             !config_.controller.delete_topics           ? "delete.topic.enable is false"
+             : core_->picture().topic(topic) == nullptr ? "the topic does not exist, or its znode cannot be parsed"
+                                                         : "the request is older than the topic, and was meant for an earlier one of that name");
   for (const RemovalRecordWrite& write : effects.removal_records)
     if (write.record.empty())
       log_info("Broker {} has no logs of removed replicas of topic {} left to delete", write.broker, write.topic);

@@ -360,7 +360,12 @@ struct FakeSession::ExistsOperation final : ReadOperation {
 
 struct FakeSession::GetOperation final : ReadOperation {
   GetOperation(std::string p, Watch w, DataDone d) : ReadOperation(std::move(p), w, &FakeZookeeper::data_watches_), done(std::move(d)) {}
-  void read(const FakeZookeeper& server) override { data = server.data(path); }
+  void read(const FakeZookeeper& server) override {
+    if (outcome == ZkOutcome::ok && server.denied_.contains(path))
+      outcome = ZkOutcome::no_auth;
+    else
+      data = server.data(path);
+  }
   void complete() override { done(outcome, std::move(data), stat); }
   void fail(ZkOutcome failure) override { done(failure, std::nullopt, ZnodeStat{}); }
 
