@@ -60,7 +60,7 @@ struct TopicAssignment {
 // The content of /cluster/quokka_removed_replicas.
 using RecordedRemovals = std::map<BrokerId, std::map<TopicPartition, znodes::RemovedReplica>>;
 
-// Children of /admin/delete_topics, each with the zxid that created it.
+// Children of /admin/delete_topics, each with the zxid that created it, or 0 if that is unknown.
 using DeletionRequests = std::map<std::string, int64_t>;
 
 // This broker has won the controller election and has read the cluster state. Every core receives
@@ -109,7 +109,7 @@ struct TopicChanged {
 // The deletion of topics was requested. The core already knows every topic that existed when the
 // requests were read.
 struct TopicDeletionsRequested {
-  DeletionRequests topics;  // may omit the topics that are already being deleted
+  DeletionRequests topics;  // may omit some, which does not withdraw them
 };
 
 // State znodes that could not be parsed (Picture::unreadable) were repaired or removed.

@@ -99,15 +99,15 @@ struct ClusterReader::Batch {
   Watch watch = Watch::no;
   Function<void(size_t, ZkOutcome, ZnodeData, const ZnodeStat&)> each;
   Task all;
-  IfDenied if_denied = IfDenied::fail;
+  Wanted wanted = Wanted::data;
   size_t started = 0;
   size_t finished = 0;
 };
 
 void ClusterReader::get_all(std::vector<std::string> paths, Watch watch, Function<void(size_t, ZkOutcome, ZnodeData, const ZnodeStat&)> each, Task all,
-                            IfDenied if_denied) {
+                            Wanted wanted) {
   auto batch = std::make_shared<Batch>();
-  batch->if_denied = if_denied;
+  batch->wanted = wanted;
   batch->paths = std::move(paths);
   batch->watch = watch;
   batch->each = std::move(each);
@@ -118,15 +118,17 @@ void ClusterReader::get_all(std::vector<std::string> paths, Watch watch, Functio
 
 void ClusterReader::get_next(const std::shared_ptr<Batch>& batch) {
   const size_t index = batch->started++;
-  session_.get(batch->paths[index], batch->watch, [self = shared_from_this(), batch, index](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
-    const bool is_reported = outcome == ZkOutcome::no_auth && batch->if_denied == IfDenied::report;
+  auto on_read = [self = shared_from_this(), batch, index](ZkOutcome outcome, ZnodeData data, const ZnodeStat& stat) {
+    const bool is_reported = outcome == ZkOutcome::no_auth && batch->wanted == Wanted::stat;
     if (!self->check(is_reported ? ZkOutcome::ok : outcome, batch->paths[index])) return;
     batch->each(index, outcome, std::move(data), stat);
     if (++batch->finished == batch->paths.size())
       batch->all();
     else if (batch->started < batch->paths.size())
       self->get_next(batch);
-  });
+  };
+  if (batch->wanted == Wanted::data) return session_.get(batch->paths[index], batch->watch, std::move(on_read));
+  session_.exists(batch->paths[index], batch->watch, [on_read](ZkOutcome outcome, const ZnodeStat& stat) { on_read(outcome, std::nullopt, stat); });
 }
 
 void ClusterReader::children(std::string path, Function<void(std::vector<std::string>)> done) {
@@ -191,11 +193,12 @@ void ClusterReader::deletion_requests(std::set<std::string> known, Function<void
         std::move(paths), Watch::no,
         [found, names = std::move(names)](size_t index, ZkOutcome outcome, ZnodeData, const ZnodeStat& stat) {
           if (outcome == ZkOutcome::ok) found->emplace(names[index], stat.czxid);
-          if (outcome == ZkOutcome::no_auth)
-            log_error_every(Duration::seconds(10), "Ignoring the request {} to delete a topic, because its ACL does not let the brokers read it. "
-                            "Remove that znode, and delete the topic again", znodes::delete_topic_path(names[index]));
+          if (outcome != ZkOutcome::no_auth) return;
+          log_error("The ACL of {} does not let the brokers read it, so the request counts as older than its topic. Delete the topic with "
+                    "kafka-topics.sh instead", znodes::delete_topic_path(names[index]));
+          found->emplace(names[index], 0);
         },
-        [found, done = std::move(done)]() mutable { done(std::move(*found)); }, IfDenied::report);
+        [found, done = std::move(done)]() mutable { done(std::move(*found)); }, Wanted::stat);
   };
   children(std::string(znodes::kDeleteTopics), std::move(on_listed));
 }

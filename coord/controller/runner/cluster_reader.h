@@ -35,7 +35,7 @@ class ClusterReader : public std::enable_shared_from_this<ClusterReader> {
   };
   // /brokers/ids and each broker, with watches.
   void brokers(Function<void(Brokers)> done);
-  // The children of /admin/delete_topics other than the `known` ones, with a watch on the list. Unreadable ones are logged and left out.
+  // The children of /admin/delete_topics other than the `known` ones, with a watch on the list.
   void deletion_requests(std::set<std::string> known, Function<void(DeletionRequests)> done);
   // The given topics, with watches. Missing ones, gone since they were listed, are left out.
   void topics(std::vector<std::string> names, Function<void(std::vector<TopicAssignment>)> done);
@@ -72,9 +72,10 @@ class ClusterReader : public std::enable_shared_from_this<ClusterReader> {
 
   // Reads every path, in windows; `each` gets index, data (nullopt also for a missing znode), outcome and stat.
   struct Batch;
-  enum class IfDenied { fail, report };  // what ZkOutcome::no_auth does: it ends all reading, or `each` gets it
+  // Older ZooKeeper servers return a stat whatever the znode's ACL is. If a newer one denies it, `each` gets no_auth.
+  enum class Wanted { data, stat };
   void get_all(std::vector<std::string> paths, Watch watch, Function<void(size_t, ZkOutcome, ZnodeData, const ZnodeStat&)> each, Task all,
-               IfDenied if_denied = IfDenied::fail);
+               Wanted wanted = Wanted::data);
   void get_next(const std::shared_ptr<Batch>& batch);
   void add_removal_records(std::vector<BrokerId> brokers, const std::shared_ptr<RecordedRemovals>& found, Function<void(RecordedRemovals)> done);
   // False: the reading has ended.

@@ -401,14 +401,27 @@ TEST(OutdatedDeletionMark, DoesNotCancelTheDeletionOfASuccessor) {
 }
 
 TEST(DeletionMark, AnUnreadableOneDoesNotEndTheTerm) {
+  for (const bool denies_exists : {false, true}) {
+    Scene scene;
+    const ZnodeData epoch = scene.zookeeper.data("/controller_epoch");
+    scene.zookeeper.deny_reading(kDeletion, denies_exists);
+    scene.zookeeper.put(kDeletion, std::nullopt);
+    scene.loop.run_ready();
+    EXPECT_EQ(scene.zookeeper.has(kTopic), denies_exists);
+    EXPECT_FALSE(scene.zookeeper.has(kDeletion));
+    EXPECT_EQ(scene.controller(), 1);
+    EXPECT_EQ(scene.zookeeper.data("/controller_epoch"), epoch);
+  }
+}
+
+TEST(DeletionMark, ATopicReturnsIfItsMarkIsRemovedByHand) {
   Scene scene;
-  const ZnodeData epoch = scene.zookeeper.data("/controller_epoch");
-  scene.zookeeper.deny_reading(kDeletion);
-  scene.zookeeper.put(kDeletion, std::nullopt);
-  scene.remove_topic("other");
-  EXPECT_TRUE(scene.zookeeper.has(kTopic));
-  EXPECT_EQ(scene.controller(), 1);
-  EXPECT_EQ(scene.zookeeper.data("/controller_epoch"), epoch);
+  scene.begin_deletion();
+  scene.zookeeper.erase(kDeletion);
+  scene.loop.run_ready();
+  scene.nodes.at(1)->peers.release(BrokerId(1));
+  scene.loop.run_ready();
+  EXPECT_NE(scene.nodes.at(1)->view.get()->topic("t"), nullptr);
 }
 
 TEST(DeletionMark, AStreamOfThemDoesNotStarveOtherChanges) {

@@ -100,7 +100,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
     bool reassignments = false;
     std::set<std::string> changed_topics;
     std::set<TopicPartition> unreadable_states;  // of Picture::unreadable
-    DeletionRequests new_deletions;              // they have been read, and the core gets them next
+    DeletionRequests new_deletions;              // the core gets them before they are read again
   };
 
   // ---- Election (shell_election.cc). A step whose term is over does nothing.

@@ -304,6 +304,8 @@ void ControllerRunner::Shell::write(const Effects& effects) {
   auto written = [removals = effects.topic_removals, stamps = needs_term_stamp(effects)](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
     if (!self.on_writes_end(how)) return;
     for (const TopicRemoval& removal : removals) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
+    // If somebody has removed a request, its topic's znodes remain and no watch fires.
+    if (!removals.empty()) self.queue_deletions();
     Task finish = [&self, outcomes = std::move(outcomes)]() mutable { self.perform(self.decide(WritesFinished{std::move(outcomes)})); };
     stamps ? self.raise_term_stamp(std::move(finish)) : finish();
   };

@@ -12,7 +12,7 @@
 
 namespace quokka {
 
-// Watches only set marks_ until the core exists, so it does not matter if one overtakes a response.
+// Watches only mark or queue work until the core exists, so it does not matter if one overtakes a response.
 void ControllerRunner::Shell::begin_reading() {
   spawn(term_, set_up_feature(), in_term([](Shell& self, ZkOutcome outcome) {
           if (outcome != ZkOutcome::ok) return self.give_up(std::string(znodes::kFeature) + " cannot be read", outcome);

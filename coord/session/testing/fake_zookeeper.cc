@@ -352,6 +352,10 @@ struct FakeSession::ReadOperation : Operation {
 struct FakeSession::ExistsOperation final : ReadOperation {
   ExistsOperation(std::string p, Watch w, StatDone d)
       : ReadOperation(std::move(p), w, &FakeZookeeper::data_watches_, Watchable::everything), done(std::move(d)) {}
+  void read(const FakeZookeeper& server) override {
+    const auto denied = server.denied_.find(path);
+    if (outcome == ZkOutcome::ok && denied != server.denied_.end() && denied->second) outcome = ZkOutcome::no_auth;
+  }
   void complete() override { done(outcome, stat); }
   void fail(ZkOutcome failure) override { done(failure, ZnodeStat{}); }
 

@@ -52,8 +52,8 @@ class FakeZookeeper {
   // The data size above which a request is refused (jute.maxbuffer).
   void set_data_bytes_max(size_t bytes) { data_bytes_max_ = bytes; }
 
-  // get() of this path ends in no_auth, as with an ACL that excludes the client.
-  void deny_reading(const std::string& path) { denied_.insert(path); }
+  // get() of this path ends in no_auth, as with an ACL that excludes the client. Newer servers deny exists() too.
+  void deny_reading(const std::string& path, bool denies_exists) { denied_[path] = denies_exists; }
 
   struct Backup;
   Backup backup() const;
@@ -118,7 +118,7 @@ class FakeZookeeper {
   std::map<std::string, std::set<int64_t>> data_watches_;
   std::map<std::string, std::set<int64_t>> child_watches_;
   std::vector<Write> writes_;
-  std::set<std::string> denied_;
+  std::map<std::string, bool> denied_;
 };
 
 // The default value is an empty ZooKeeper.
