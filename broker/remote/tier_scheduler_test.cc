@@ -4,6 +4,8 @@
 #include "broker/remote/testing/tiered_broker.h"
 #include "broker/remote/topic_sweeper.h"
 #include "coord/session/testing/fake_zookeeper.h"
+#include "coord/znodes/paths.h"
+#include "coord/znodes/topic.h"
 
 namespace quokka::testing {
 namespace {
@@ -152,6 +154,14 @@ TEST_F(TierSchedulerTest, T10OnlyARecordedDeletionRemovesATopicsObjects) {
   const std::string znode =
       std::string(remote_layout::kDeletedTopicsZnode) + "/" + a.on.topic_id.str();
   zookeeper.put(znode, kPartition.topic);
+  znodes::Topic stored;
+  stored.id = a.on.topic_id;
+  stored.partitions[PartitionIndex(0)] = {BrokerId(1)};
+  zookeeper.put(znodes::topic_path(kPartition.topic), znodes::encode(stored));
+  pass(15);
+  ASSERT_EQ(keys(".log").size(), 2U) << "The topic can still return.";
+  stored.id = {8, 8};
+  zookeeper.put(znodes::topic_path(kPartition.topic), znodes::encode(stored));
   disturb("remove", "");
   pass(15);
   heal();

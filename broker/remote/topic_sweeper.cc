@@ -2,6 +2,8 @@
 
 #include "broker/remote/object_remover.h"
 #include "coord/remote/layout.h"
+#include "coord/znodes/paths.h"
+#include "coord/znodes/topic.h"
 #include "protocol/base/log.h"
 #include "protocol/base/topic_name.h"
 
@@ -69,9 +71,21 @@ void TopicSweeper::sweep_next() {
   queue_.pop_front();
   const auto on_read = [this, id](ZkOutcome outcome, const ZnodeData& topic, const ZnodeStat&) {
     if (outcome != ZkOutcome::ok || !topic || !is_valid_topic_name(*topic)) return sweep_next();
-    sweep(id, *topic);
+    sweep_if_gone(id, *topic);
   };
   zookeeper_.get(deletion_znode(id), Watch::no, scope_.bind(on_read));
+}
+
+// The record precedes the removal of the topic's znode. Until then, an operator can withdraw the
+// deletion, and the topic returns with the same id.
+void TopicSweeper::sweep_if_gone(const TopicId& id, const std::string& topic) {
+  const auto on_read = [this, id, topic](ZkOutcome outcome, const ZnodeData& data,
+                                         const ZnodeStat&) {
+    if (outcome == ZkOutcome::no_node) return sweep(id, topic);
+    const Result<znodes::Topic> stored = znodes::parse_topic(topic, data.value_or(""));
+    stored&& are_different_ids(stored->id, id) ? sweep(id, topic) : sweep_next();
+  };
+  zookeeper_.get(znodes::topic_path(topic), Watch::no, scope_.bind(on_read));
 }
 
 void TopicSweeper::sweep(const TopicId& id, const std::string& topic) {

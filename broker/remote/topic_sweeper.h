@@ -33,6 +33,7 @@ class TopicSweeper {
   static constexpr int kIntervalsBetweenSweeps = 10;
 
   void sweep_next();
+  void sweep_if_gone(const TopicId& id, const std::string& topic);
   void sweep(const TopicId& id, const std::string& topic);
   void on_swept(const TopicId& id, const std::string& topic, const Status& status);
 

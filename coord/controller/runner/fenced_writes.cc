@@ -84,7 +84,7 @@ void FencedWrites::perform(ZookeeperSession& session, int32_t epoch_version, con
   self->reassignment_removals_ = effects.reassignment_removals;
   if (!self->reassignment_removals_.empty()) self->edit_reassignments();
   for (const TopicRemoval& removal : effects.topic_removals)
-    self->begin_removal(removal.topic, removal.id);
+    self->remove_if_requested(removal.topic, removal.id);
   std::vector<std::string> paths;
   for (const std::string& topic : effects.deletion_request_removals) paths.push_back(znodes::delete_topic_path(topic));
   if (effects.remove_preferred_election) paths.emplace_back(znodes::kPreferredReplicaElection);
@@ -251,6 +251,21 @@ void FencedWrites::look_for_topic(size_t index) {
 
 // ---- Removals
 
+// This is a read and not a check in the transactions, which would fail on a request whose ACL excludes the brokers.
+void FencedWrites::remove_if_requested(const std::string& topic, const TopicId& id) {
+  ++under_way_;
+  session_.exists(znodes::delete_topic_path(topic), Watch::no, [self = shared_from_this(), topic, id](ZkOutcome outcome, const ZnodeStat&) {
+    if (self->ended_) return;
+    if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
+    if (outcome == ZkOutcome::no_node)
+      log_warn("Topic {} will return without its local logs, because somebody has removed the request {} during its deletion", topic,
+               znodes::delete_topic_path(topic));
+    else
+      self->begin_removal(topic, id);
+    self->finish_one();
+  });
+}
+
 // The topic's config does not decide, because a topic that was tiered earlier has objects too.
 void FencedWrites::begin_removal(const std::string& topic, const TopicId& id) {
   if (id.is_zero()) return remove_topic(topic);
@@ -295,7 +310,7 @@ void FencedWrites::remove_topic(const std::string& topic) {
       if (++self->tries_[topic] < kRemovalTriesMax)
         self->remove_topic(topic);
       else
-        log_error("Some znodes of the deleted topic {} remain, because somebody creates them again and again", topic);
+        log_error("Some znodes of the deleted topic {} remain, because their ACLs exclude the brokers, they have unexpected children, or somebody keeps creating them", topic);
       self->finish_one();
     });
   };

@@ -58,6 +58,8 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   void write_removal_record(const RemovalRecordWrite& write);
   void set_or_create(const std::string& path, const std::string& data);
 
+  // Leaves the topic's znodes if its request has been removed.
+  void remove_if_requested(const std::string& topic, const TopicId& id);
   // In a cluster with remote storage, these record the deletion before they remove the topic.
   void begin_removal(const std::string& topic, const TopicId& id);
   void record_deletion(const std::string& topic, const TopicId& id);

@@ -8,6 +8,7 @@
 
 #include "coord/configs/config_writer.h"
 #include "coord/controller/runner/testing/runner_harness.h"
+#include "coord/remote/layout.h"
 #include "coord/session/compare_and_set.h"
 #include "coord/topics/topic_writer.h"
 
@@ -416,12 +417,27 @@ TEST(DeletionMark, AnUnreadableOneDoesNotEndTheTerm) {
 
 TEST(DeletionMark, ATopicReturnsIfItsMarkIsRemovedByHand) {
   Scene scene;
+  scene.zookeeper.put(std::string(remote_layout::kStoreZnode), std::nullopt);
   scene.begin_deletion();
   scene.zookeeper.erase(kDeletion);
   scene.loop.run_ready();
   scene.nodes.at(1)->peers.release(BrokerId(1));
-  scene.loop.run_ready();
+  scene.loop.advance(Duration::seconds(6));
   EXPECT_NE(scene.nodes.at(1)->view.get()->topic("t"), nullptr);
+  EXPECT_FALSE(scene.zookeeper.has(std::string(remote_layout::kDeletedTopicsZnode)));
+}
+
+TEST(DeletionMark, ARemovalThatFailsIsRepeatedAfterAPause) {
+  Scene scene;
+  const std::string note = std::string(kTopic) + "/note";
+  scene.zookeeper.put(note + "/child", std::nullopt);
+  scene.zookeeper.deny_reading(note, false);
+  scene.zookeeper.put(kDeletion, std::nullopt);
+  for (int steps = 0; scene.loop.run_one(); ++steps) ASSERT_LT(steps, 10'000);
+  ASSERT_TRUE(scene.zookeeper.has(kTopic));
+  scene.zookeeper.erase(note + "/child");
+  scene.loop.advance(Duration::seconds(6));
+  EXPECT_FALSE(scene.zookeeper.has(kTopic));
 }
 
 TEST(DeletionMark, AStreamOfThemDoesNotStarveOtherChanges) {

@@ -73,6 +73,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
  private:
   static constexpr Duration kAuditInterval = Duration::seconds(5);
   static constexpr Duration kElectionPause = Duration::seconds(1);
+  static constexpr Duration kRemovalCheckDelay = Duration::seconds(5);
   // A broker that has failed as the controller leaves a foreign one alone for this long.
   static constexpr Duration kReplacementPause = Duration::seconds(60);
   // After all in-sync replicas of a partition failed, the controller waits twice this long for those that are not back.
@@ -95,6 +96,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
     bool postponed_metadata = false;
     bool topics = false;
     bool deletions = false;  // read_deletions() waits in line
+    bool removals = false;   // the timer of check_removals_later() is running
     bool log_dirs = false;
     bool preferred = false;
     bool reassignments = false;
@@ -155,6 +157,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   void event_over();
   void read_brokers();
   void queue_deletions();
+  void check_removals_later();
   void read_deletions();
   void read_topics();
   void decide_deletions();

@@ -141,6 +141,15 @@ void ControllerRunner::Shell::queue_deletions() {
   if (!std::exchange(marks_.deletions, true)) post([this] { read_deletions(); }, nullptr);
 }
 
+// A topic's znodes remain if its request is gone or if they cannot be removed, and then no watch fires. The delay limits the retries.
+void ControllerRunner::Shell::check_removals_later() {
+  if (std::exchange(marks_.removals, true)) return;
+  term_.call_after(kRemovalCheckDelay, in_term([](Shell& self) {
+    self.marks_.removals = false;
+    self.queue_deletions();
+  }));
+}
+
 // Deletions are read first: the topics they name are then among those read.
 void ControllerRunner::Shell::read_deletions() {
   marks_.deletions = false;
@@ -304,8 +313,7 @@ void ControllerRunner::Shell::write(const Effects& effects) {
   auto written = [removals = effects.topic_removals, stamps = needs_term_stamp(effects)](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
     if (!self.on_writes_end(how)) return;
     for (const TopicRemoval& removal : removals) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
-    // If somebody has removed a request, its topic's znodes remain and no watch fires.
-    if (!removals.empty()) self.queue_deletions();
+    if (!removals.empty()) self.check_removals_later();
     Task finish = [&self, outcomes = std::move(outcomes)]() mutable { self.perform(self.decide(WritesFinished{std::move(outcomes)})); };
     stamps ? self.raise_term_stamp(std::move(finish)) : finish();
   };
@@ -339,7 +347,7 @@ void ControllerRunner::Shell::log_effects(const Effects& effects) {
     log_warn("Ignoring and removing the request {} to delete topic {}: {}", znodes::delete_topic_path(topic), topic,
              !config_.controller.delete_topics           ? "delete.topic.enable is false"
              : core_->picture().topic(topic) == nullptr ? "the topic does not exist, or its znode cannot be parsed"
-                                                         : "the request is older than the topic, and was meant for an earlier one of that name");
+                                                         : "the request counts as older than the topic, so it may be meant for an earlier one");
   for (const RemovalRecordWrite& write : effects.removal_records)
     if (write.record.empty())
       log_info("Broker {} has no logs of removed replicas of topic {} left to delete", write.broker, write.topic);

@@ -380,7 +380,12 @@ struct FakeSession::GetOperation final : ReadOperation {
 struct FakeSession::ChildrenOperation final : ReadOperation {
   ChildrenOperation(std::string p, Watch w, ChildrenDone d)
       : ReadOperation(std::move(p), w, &FakeZookeeper::child_watches_), done(std::move(d)) {}
-  void read(const FakeZookeeper& server) override { children = server.children(path); }
+  void read(const FakeZookeeper& server) override {
+    if (outcome == ZkOutcome::ok && server.denied_.contains(path))
+      outcome = ZkOutcome::no_auth;
+    else
+      children = server.children(path);
+  }
   void complete() override { done(outcome, std::move(children), stat); }
   void fail(ZkOutcome failure) override { done(failure, {}, ZnodeStat{}); }
 

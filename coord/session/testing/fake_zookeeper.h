@@ -52,7 +52,7 @@ class FakeZookeeper {
   // The data size above which a request is refused (jute.maxbuffer).
   void set_data_bytes_max(size_t bytes) { data_bytes_max_ = bytes; }
 
-  // get() of this path ends in no_auth, as with an ACL that excludes the client. Newer servers deny exists() too.
+  // get() and get_children() of this path end in no_auth, as with an ACL that excludes the client. Newer servers deny exists() too.
   void deny_reading(const std::string& path, bool denies_exists) { denied_[path] = denies_exists; }
 
   struct Backup;
