@@ -158,8 +158,15 @@ TEST_F(TierSchedulerTest, T10OnlyARecordedDeletionRemovesATopicsObjects) {
   stored.id = a.on.topic_id;
   stored.partitions[PartitionIndex(0)] = {BrokerId(1)};
   zookeeper.put(znodes::topic_path(kPartition.topic), znodes::encode(stored));
+  zookeeper.put(znodes::delete_topic_path(kPartition.topic), std::nullopt);
   pass(15);
   ASSERT_EQ(keys(".log").size(), 2U) << "The topic can still return.";
+  ASSERT_TRUE(zookeeper.has(znode));
+  zookeeper.erase(znodes::delete_topic_path(kPartition.topic));
+  pass(15);
+  ASSERT_FALSE(zookeeper.has(znode)) << "The deletion has been withdrawn.";
+  ASSERT_EQ(keys(".log").size(), 2U);
+  zookeeper.put(znode, kPartition.topic);
   stored.id = {8, 8};
   zookeeper.put(znodes::topic_path(kPartition.topic), znodes::encode(stored));
   disturb("remove", "");

@@ -45,10 +45,9 @@ void TopicSweeper::poll() {
   const auto on_listed = [this](ZkOutcome, const std::vector<std::string>& children,
                                 const ZnodeStat&) {
     const std::map<TopicId, int> swept = std::exchange(intervals_since_sweep_, {});
-    const ClusterViewPtr view = view_.get();
     for (const std::string& child : children) {
       const std::optional<TopicId> id = TopicId::parse(child);
-      if (!id || view->topic(*id) != nullptr) continue;
+      if (!id) continue;
       const auto found = swept.find(*id);
       if (found != swept.end()) intervals_since_sweep_[*id] = found->second + 1;
       if (found == swept.end() || found->second >= kIntervalsBetweenSweeps) queue_.push_back(*id);
@@ -71,24 +70,44 @@ void TopicSweeper::sweep_next() {
   queue_.pop_front();
   const auto on_read = [this, id](ZkOutcome outcome, const ZnodeData& topic, const ZnodeStat&) {
     if (outcome != ZkOutcome::ok || !topic || !is_valid_topic_name(*topic)) return sweep_next();
-    sweep_if_gone(id, *topic);
+    read_mark(id, *topic);
   };
   zookeeper_.get(deletion_znode(id), Watch::no, scope_.bind(on_read));
 }
 
-// The record precedes the removal of the topic's znode. Until then, an operator can withdraw the
-// deletion, and the topic returns with the same id.
-void TopicSweeper::sweep_if_gone(const TopicId& id, const std::string& topic) {
-  const auto on_read = [this, id, topic](ZkOutcome outcome, const ZnodeData& data,
-                                         const ZnodeStat&) {
+// The controller writes the record, and then removes the topic's znode and last the deletion mark.
+// Reading in the opposite order shows whether an operator has withdrawn the deletion in between.
+void TopicSweeper::read_mark(const TopicId& id, const std::string& topic) {
+  const auto on_read = [this, id, topic](ZkOutcome outcome, const ZnodeStat&) {
+    read_topic(id, topic, outcome != ZkOutcome::no_node);
+  };
+  zookeeper_.exists(znodes::delete_topic_path(topic), Watch::no, scope_.bind(on_read));
+}
+
+void TopicSweeper::read_topic(const TopicId& id, const std::string& topic, bool may_be_marked) {
+  const auto on_read = [this, id, topic, may_be_marked](ZkOutcome outcome, const ZnodeData& data,
+                                                        const ZnodeStat&) {
     if (outcome == ZkOutcome::no_node) return sweep(id, topic);
     const Result<znodes::Topic> stored = znodes::parse_topic(topic, data.value_or(""));
-    stored&& are_different_ids(stored->id, id) ? sweep(id, topic) : sweep_next();
+    if (!stored || stored->id.is_zero()) {
+      log_warn_every(Duration::seconds(60),
+                     "Keeping the remote segments of the deleted topic {} with the id {} until a "
+                     "topic id can be read from znode {}, or that znode is removed",
+                     topic, id.str(), znodes::topic_path(topic));
+    } else if (stored->id != id) {
+      return sweep(id, topic);
+    } else if (!may_be_marked) {
+      log_info("Keeping the remote segments of topic {}, because its deletion was withdrawn",
+               topic);
+      zookeeper_.remove(deletion_znode(id), kAnyVersion, [](ZkOutcome) {});
+    }
+    sweep_next();
   };
   zookeeper_.get(znodes::topic_path(topic), Watch::no, scope_.bind(on_read));
 }
 
 void TopicSweeper::sweep(const TopicId& id, const std::string& topic) {
+  if (view_.get()->topic(id) != nullptr) return sweep_next();
   if (context_.hold().is_active()) {
     round_held_.push_back(topic);
     return sweep_next();

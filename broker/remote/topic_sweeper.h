@@ -33,7 +33,8 @@ class TopicSweeper {
   static constexpr int kIntervalsBetweenSweeps = 10;
 
   void sweep_next();
-  void sweep_if_gone(const TopicId& id, const std::string& topic);
+  void read_mark(const TopicId& id, const std::string& topic);
+  void read_topic(const TopicId& id, const std::string& topic, bool may_be_marked);
   void sweep(const TopicId& id, const std::string& topic);
   void on_swept(const TopicId& id, const std::string& topic, const Status& status);
 
