@@ -2,6 +2,8 @@
 // acks=all, and the moves survive a kill -9.
 #include <gtest/gtest.h>
 
+#include <iostream>
+
 #include "integration-tests/clients/two_directories.h"
 #include "protocol/client/blocking_client.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
@@ -24,6 +26,11 @@ void ask(const LocalCluster& cluster, int broker, const Request& request,
 
 class LogDirectoriesTest : public testing::Test {
  protected:
+  void TearDown() override {
+    if (!HasFailure()) return;
+    std::cout << "What the brokers say is wrong:\n" << brokers_.cluster().explanation() << '\n';
+  }
+
   void move_all(int broker, const std::string& topic, int which,
                 ErrorCode expected = ErrorCode::NONE) {
     using Directory = AlterReplicaLogDirsRequest::AlterReplicaLogDir;
