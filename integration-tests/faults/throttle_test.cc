@@ -73,11 +73,12 @@ class ThrottleTest : public ClusterFixture<ThrottleTest> {
     highest = std::max(highest, rate(broker, side));
     EXPECT_LE(highest, limit + fetch_bytes_max + batch_bytes_max);
     EXPECT_FALSE(is_reassigned(znodes(), slow, {{0, {to}}}));
+    // The workload stops first, because it would slow the thousand fetches that the reassignment still needs.
     const Findings findings = check_history(workload.stop());
     EXPECT_TRUE(findings.empty()) << findings.str();
 
     znodes().change_config("brokers/" + std::to_string(broker), {});
-    // The rest takes 100 s if the throttle stays. It needs over a thousand fetches, which the workload would slow down on a busy machine.
+    // If the throttle still applied, the reassignment would need about 100 s and miss this deadline.
     EXPECT_TRUE(eventually(2 * client_timeout_ms, [&] { return is_reassigned(znodes(), slow, {{0, {to}}}); })) << "it does not end without the throttle";
   }
 };
