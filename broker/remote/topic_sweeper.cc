@@ -75,7 +75,7 @@ void TopicSweeper::sweep_next() {
   zookeeper_.get(deletion_znode(id), Watch::no, scope_.bind(on_read));
 }
 
-// The controller writes the record, and then removes the topic's znode and last the deletion mark.
+// Earlier releases write the record, and then remove the topic's znode and last the deletion mark.
 // Reading in the opposite order shows whether an operator has withdrawn the deletion in between.
 void TopicSweeper::read_mark(const TopicId& id, const std::string& topic) {
   const auto on_read = [this, id, topic](ZkOutcome outcome, const ZnodeStat&) {

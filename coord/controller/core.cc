@@ -427,6 +427,11 @@ Effects ControllerCore::on(const TopicDeletionsRequested& event) {
   return next();
 }
 
+Effects ControllerCore::on(const TopicRemovalsDue&) {
+  deletions_.resume_all();
+  return next();
+}
+
 void ControllerCore::request_deletions(const DeletionRequests& requests) {
   // An awaited broker may have a newer topic of the same name. The next term reads the requests
   // again.

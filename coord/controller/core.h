@@ -123,6 +123,7 @@ class ControllerCore {
   Effects on(const TopicsChanged& event);
   Effects on(const TopicChanged& event);
   Effects on(const TopicDeletionsRequested& event);
+  Effects on(const TopicRemovalsDue& event);
   Effects on(const PartitionStatesRepaired& event);
   Effects on(const PreferredElectionRequested& event);
   Effects on(const ReassignmentZnodeChanged& event);

@@ -315,6 +315,12 @@ Effects ControllerCore::on(const WritesFinished& event) {
   }
   reassignments_.on_assignments_written();
   for (const std::string& topic : std::exchange(removing_, {})) {
+    // If the topic were forgotten, the next listing would give it leaders, and the deletion would
+    // later remove the records that they have acknowledged.
+    if (event.blocked_topics.contains(topic)) {
+      deletions_.pause(topic);
+      continue;
+    }
     inquiries_.end_all_of(topic);
     eligible_.forget_topic(topic);
     full_disks_.forget_topic(topic);

@@ -133,6 +133,7 @@ struct Describer {
         << listed(event.partitions);
   }
   void operator()(const LeaderImbalanceCheckDue&) const { out << "LeaderImbalanceCheckDue"; }
+  void operator()(const TopicRemovalsDue&) const { out << "TopicRemovalsDue"; }
   void operator()(const PostponedMetadataDue&) const { out << "PostponedMetadataDue"; }
   void operator()(const MetadataOutdated& event) const {
     out << "MetadataOutdated: " << listed(event.brokers);

@@ -112,6 +112,9 @@ struct TopicDeletionsRequested {
   DeletionRequests topics;  // may omit some, which does not withdraw them
 };
 
+// The removal of the topics in WritesFinished::blocked_topics is tried again.
+struct TopicRemovalsDue {};
+
 // State znodes that could not be parsed (Picture::unreadable) were repaired or removed.
 struct PartitionStatesRepaired {
   // A nullopt state means that the znode was removed and no other source has the state.
@@ -311,18 +314,20 @@ struct StateOutcome {
   bool topic_gone = false;
 };
 
-// All writes of the last Effects were performed.
+// The writes of the last Effects were performed or have no target any more, except as stated here.
 struct WritesFinished {
-  // The results of Effects::state_writes, in the same order. All other writes have succeeded, or
-  // their target no longer exists.
+  // The results of Effects::state_writes, in the same order.
   std::vector<StateOutcome> outcomes;
+  // The topics of Effects::topic_removals whose znodes cannot be removed now. The runner delivers
+  // TopicRemovalsDue later.
+  std::set<std::string> blocked_topics{};
 };
 
 using ControllerEvent =
     std::variant<ControllerElected, BrokersChanged, TopicsChanged, TopicChanged,
-                 TopicDeletionsRequested, PartitionStatesRepaired, PreferredElectionRequested,
-                 ReassignmentZnodeChanged, UncleanElectionEnabled, LogDirsFailed,
-                 MaintenanceChanged, RetiredBrokersChanged, SuspicionsChanged,
+                 TopicDeletionsRequested, TopicRemovalsDue, PartitionStatesRepaired,
+                 PreferredElectionRequested, ReassignmentZnodeChanged, UncleanElectionEnabled,
+                 LogDirsFailed, MaintenanceChanged, RetiredBrokersChanged, SuspicionsChanged,
                  ControlledShutdownRequested, AlterPartitionRequested, ReassignmentsRequested,
                  ElectionsRequested, LeaderAndIsrAnswered, LogsProbed, RecordsCompared,
                  StopReplicaAnswered, LeaderImbalanceCheckDue, LogInquiryHalfOver,

@@ -14,6 +14,11 @@ void TopicDeletions::begin(const std::string& topic) {
   }
 }
 
+void TopicDeletions::end(const std::string& topic) {
+  deletions_.erase(topic);
+  paused_.erase(topic);
+}
+
 void TopicDeletions::remove_replicas(const TopicPartition& tp) {
   std::map<BrokerId, Removal>& replicas = deletions_[tp.topic][tp];
   for (BrokerId id : picture_.partition(tp)->assignment.replicas) {
@@ -76,7 +81,8 @@ std::vector<std::string> TopicDeletions::finished() const {
   const auto is_done = [](const auto& replica) { return replica.second == Removal::done; };
   std::vector<std::string> topics;
   for (const auto& [topic, deletion] : deletions_)
-    if (std::all_of(deletion.begin(), deletion.end(), [&](const auto& partition) {
+    if (!paused_.contains(topic) &&
+        std::all_of(deletion.begin(), deletion.end(), [&](const auto& partition) {
           return std::all_of(partition.second.begin(), partition.second.end(), is_done);
         }))
       topics.push_back(topic);

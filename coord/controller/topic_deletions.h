@@ -29,7 +29,10 @@ class TopicDeletions {
   // The topic must be known. Picture::is_deleting returns true for it from now on.
   void begin(const std::string& topic);
   // Called when the topic's znodes are gone.
-  void end(const std::string& topic) { deletions_.erase(topic); }
+  void end(const std::string& topic);
+  // Called when the topic's znodes cannot be removed. finished() omits it until resume_all().
+  void pause(const std::string& topic) { paused_.insert(topic); }
+  void resume_all() { paused_.clear(); }
 
   // Called once the partition has no leader. Requests the deletion of each replica, unless it is
   // offline or its deletion has already been requested.
@@ -65,6 +68,7 @@ class TopicDeletions {
   RemovedReplicas& removed_;
   std::set<BrokerId> retired_;
   std::map<std::string, Deletion> deletions_;
+  std::set<std::string> paused_;
 };
 
 }  // namespace quokka

@@ -1,15 +1,12 @@
 #include "coord/controller/runner/fenced_writes.h"
 
 #include "coord/controller/runner/state_znode.h"
-#include "coord/remote/layout.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/guard.h"
 #include "protocol/base/log.h"
 
 namespace quokka {
 namespace {
-
-constexpr int kRemovalTriesMax = 5;
 
 bool is_create(const StateWrite& write) { return write.state.partition_epoch.value < 0; }
 
@@ -26,40 +23,6 @@ ZkOp create_op(const StateWrite& write, size_t step) {
   }
 }
 
-// A list of znodes below and with one, children first.
-struct Tree {
-  std::string path;
-  std::vector<std::shared_ptr<Tree>> children;
-
-  void flatten(std::vector<std::string>& into) const {
-    for (const auto& child : children) child->flatten(into);
-    into.push_back(path);
-  }
-};
-
-struct Listing {
-  std::shared_ptr<Tree> root;
-  size_t under_way = 0;
-  Function<void(std::vector<std::string>)> done;
-};
-
-void list_node(ZookeeperSession& session, std::shared_ptr<Listing> listing, std::shared_ptr<Tree> node) {
-  ++listing->under_way;
-  session.get_children(node->path, Watch::no, [&session, listing, node](ZkOutcome outcome, std::vector<std::string> names, const ZnodeStat&) {
-    if (outcome == ZkOutcome::ok)
-      for (const std::string& name : names) {
-        auto child = std::make_shared<Tree>();
-        child->path = node->path + "/" + name;
-        node->children.push_back(child);
-        list_node(session, listing, child);
-      }
-    if (--listing->under_way != 0) return;
-    std::vector<std::string> paths;
-    listing->root->flatten(paths);
-    listing->done(std::move(paths));
-  });
-}
-
 }  // namespace
 
 struct FencedWrites::Chunk {
@@ -71,7 +34,7 @@ void FencedWrites::perform(ZookeeperSession& session, int32_t epoch_version, con
   if (!effects.removal_records.empty() && !effects.state_writes.empty()) {
     Effects first, rest = effects;
     first.removal_records = std::exchange(rest.removal_records, {});
-    auto then = [&session, epoch_version, rest = std::move(rest), done = std::move(done)](WritesEnd how, const std::vector<StateOutcome>&) mutable {
+    auto then = [&session, epoch_version, rest = std::move(rest), done = std::move(done)](WritesEnd how, const WritesFinished&) mutable {
       how == WritesEnd::done ? perform(session, epoch_version, rest, std::move(done)) : done(how, {});
     };
     return perform(session, epoch_version, first, std::move(then));
@@ -114,7 +77,7 @@ void FencedWrites::finish_one() {
 void FencedWrites::end(WritesEnd how) {
   if (ended_) return;
   ended_ = true;
-  done_(how, std::move(outcomes_));
+  done_(how, {std::move(outcomes_), std::move(blocked_topics_)});
 }
 
 ZkOp FencedWrites::epoch_check() const { return ZkOp::check(std::string(znodes::kControllerEpoch), guard_on("H29 a") ? epoch_version_ : -1); }
@@ -251,78 +214,11 @@ void FencedWrites::look_for_topic(size_t index) {
 
 // ---- Removals
 
-// This is a read and not a check in the transactions, which would fail on a request whose ACL excludes the brokers.
-void FencedWrites::remove_if_requested(const std::string& topic, const TopicId& id) {
-  ++under_way_;
-  session_.exists(znodes::delete_topic_path(topic), Watch::no, [self = shared_from_this(), topic, id](ZkOutcome outcome, const ZnodeStat&) {
-    if (self->ended_) return;
-    if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
-    if (outcome == ZkOutcome::no_node)
-      log_warn("Topic {} will return without its local logs, because somebody has removed the request {} during its deletion", topic,
-               znodes::delete_topic_path(topic));
-    else
-      self->begin_removal(topic, id);
-    self->finish_one();
-  });
-}
-
-// The topic's config does not decide, because a topic that was tiered earlier has objects too.
-void FencedWrites::begin_removal(const std::string& topic, const TopicId& id) {
-  if (id.is_zero()) return remove_topic(topic);
-  ++under_way_;
-  const auto on_read = [self = shared_from_this(), topic, id](ZkOutcome outcome, const ZnodeStat&) {
-    if (self->ended_) return;
-    if (outcome == ZkOutcome::ok) return self->record_deletion(topic, id);
-    if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
-    if (outcome != ZkOutcome::no_node) return self->end(WritesEnd::failed);
-    self->remove_topic(topic);
-    self->finish_one();
-  };
-  session_.exists(std::string(remote_layout::kStoreZnode), Watch::no, on_read);
-}
-
-void FencedWrites::record_deletion(const std::string& topic, const TopicId& id) {
-  const std::string parent(remote_layout::kDeletedTopicsZnode);
-  const auto on_written = [this, topic, id, parent](ZkOutcome outcome) {
-    if (outcome == ZkOutcome::ok || outcome == ZkOutcome::node_exists) {
-      remove_topic(topic);
-      return finish_one();
-    }
-    // The parent is missing, or the response was lost.
-    fenced({ZkOp::create(parent, std::nullopt)}, [this, topic, id](ZkOutcome) {
-      begin_removal(topic, id);
-      finish_one();
-    });
-  };
-  fenced({ZkOp::create(parent + "/" + id.str(), topic)}, on_written);
-}
-
-void FencedWrites::remove_topic(const std::string& topic) {
-  ++under_way_;
-  auto listing = std::make_shared<Listing>();
-  listing->root = std::make_shared<Tree>();
-  listing->root->path = znodes::topic_path(topic);
-  listing->done = [self = shared_from_this(), topic](std::vector<std::string> paths) {
-    if (self->ended_) return;
-    paths.push_back(znodes::config_path(znodes::ConfigType::topics, topic));
-    paths.push_back(znodes::delete_topic_path(topic));
-    self->remove_in_order(std::make_shared<std::vector<std::string>>(std::move(paths)), 0, [self, topic] {
-      if (++self->tries_[topic] < kRemovalTriesMax)
-        self->remove_topic(topic);
-      else
-        log_error("Some znodes of the deleted topic {} remain, because their ACLs exclude the brokers, they have unexpected children, or somebody keeps creating them", topic);
-      self->finish_one();
-    });
-  };
-  auto root = listing->root;
-  list_node(session_, std::move(listing), std::move(root));
-}
-
 void FencedWrites::remove_in_order(std::shared_ptr<std::vector<std::string>> paths, size_t from, Task retry) {
   if (from >= paths->size()) return finish_one();
   const size_t end = std::min(paths->size(), from + kOperationsMax);
   std::vector<ZkOp> ops;
-  for (size_t i = from; i < end; ++i) ops.push_back(ZkOp::remove((*paths)[i], kAnyVersion));
+  for (size_t i = from; i < end; ++i) add_removal((*paths)[i], ops);
   fenced(std::move(ops), [this, paths, from, end, retry = std::move(retry)](ZkOutcome outcome) mutable {
     if (outcome == ZkOutcome::ok) return remove_in_order(paths, end, std::move(retry));
     remove_alone(paths, from, std::move(retry));
@@ -331,11 +227,14 @@ void FencedWrites::remove_in_order(std::shared_ptr<std::vector<std::string>> pat
 
 void FencedWrites::remove_alone(std::shared_ptr<std::vector<std::string>> paths, size_t at, Task retry) {
   if (at >= paths->size()) return finish_one();
-  std::vector<ZkOp> ops = {ZkOp::remove((*paths)[at], kAnyVersion)};
+  std::vector<ZkOp> ops;
+  add_removal((*paths)[at], ops);
   // Of a topic the request to delete it goes last. While that is there, nobody can create the topic anew, whose znodes must not be removed.
   if (retry) ops.insert(ops.begin(), ZkOp::check(paths->back(), kAnyVersion));
   fenced(std::move(ops), [this, paths, at, retry = std::move(retry)](ZkOutcome outcome) mutable {
     if (outcome == ZkOutcome::connection_loss) return remove_alone(paths, at, std::move(retry));
+    // The controller of an earlier release has recorded the deletion already.
+    if (outcome == ZkOutcome::node_exists && deletion_records_.erase((*paths)[at]) != 0) return remove_alone(paths, at, std::move(retry));
     if (outcome == ZkOutcome::not_empty && retry) return retry();
     remove_alone(paths, at + 1, std::move(retry));
   });

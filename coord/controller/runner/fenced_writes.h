@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,7 @@ enum class WritesEnd {
 
 class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
  public:
-  using Done = Function<void(WritesEnd, std::vector<StateOutcome>)>;
+  using Done = Function<void(WritesEnd, WritesFinished)>;
 
   // `epoch_version`: of the znode /controller_epoch. `done` is called once, never inline.
   static void perform(ZookeeperSession& session, int32_t epoch_version, const Effects& effects, Done done);
@@ -58,12 +59,14 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   void write_removal_record(const RemovalRecordWrite& write);
   void set_or_create(const std::string& path, const std::string& data);
 
-  // Leaves the topic's znodes if its request has been removed.
+  // These are in topic_removals.cc. The first leaves the topic's znodes if its request has been removed.
   void remove_if_requested(const std::string& topic, const TopicId& id);
-  // In a cluster with remote storage, these record the deletion before they remove the topic.
   void begin_removal(const std::string& topic, const TopicId& id);
-  void record_deletion(const std::string& topic, const TopicId& id);
+  void prepare_deletion_record(const std::string& topic, const TopicId& id);
   void remove_topic(const std::string& topic);
+  void give_up_removal(const std::string& topic);
+  void add_removal(const std::string& path, std::vector<ZkOp>& ops) const;
+
   // In order; missing ones are skipped. `retry` runs when something was created below them meanwhile.
   void remove_in_order(std::shared_ptr<std::vector<std::string>> paths, size_t from, Task retry);
   void remove_alone(std::shared_ptr<std::vector<std::string>> paths, size_t at, Task retry);
@@ -87,6 +90,8 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   std::map<std::string, TopicEdit> topic_edits_;
   std::vector<ReassignmentRemoval> reassignment_removals_;
   std::map<std::string, int> tries_;  // of topic removals
+  std::map<std::string, ZkOp> deletion_records_;  // The key is the topic's znode, whose removal creates the record.
+  std::set<std::string> blocked_topics_;
 };
 
 }  // namespace quokka

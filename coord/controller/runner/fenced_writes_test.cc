@@ -23,7 +23,7 @@ class FencedWritesTest : public ::testing::Test {
     loop_.run_ready();
   }
   FencedWrites::Done record_end() {
-    return [this](WritesEnd how, const std::vector<StateOutcome>&) { end_ = how; };
+    return [this](WritesEnd how, const WritesFinished&) { end_ = how; };
   }
   void begin_assignment() {
     Effects effects;
@@ -78,8 +78,9 @@ TEST_F(FencedWritesTest, ALostStateWriteIsReadOnlyAfterALaterTransaction) {
   effects.state_writes = {{{"t", PartitionIndex(0)}, state}};
   session_.lose_writes(1, false);
   bool is_done = false;
-  FencedWrites::perform(session_, 0, effects,
-                        [&](WritesEnd, const auto& outcomes) { is_done = outcomes.at(0).done; });
+  FencedWrites::perform(session_, 0, effects, [&](WritesEnd, const auto& result) {
+    is_done = result.outcomes.at(0).done;
+  });
   // The session's new server applies the lost write only when a transaction follows it.
   while (server_.writes().empty()) ASSERT_TRUE(loop_.run_one());
   server_.put(path, state_znode(state));

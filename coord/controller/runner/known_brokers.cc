@@ -32,7 +32,7 @@ void ControllerRunner::Shell::record_brokers_and_write(const Effects& effects) {
     recorded_brokers_.epochs[id] = broker.epoch;
   FencedWrites::set_data(ports_.session, epoch_version_, std::string(znodes::kKnownBrokers),
                          znodes::encode(recorded_brokers_),
-                         in_term([effects](Shell& self, WritesEnd how, const auto& /*outcomes*/) {
+                         in_term([effects](Shell& self, WritesEnd how, const WritesFinished&) {
                            if (self.on_writes_end(how)) self.write(effects);
                          }));
 }

@@ -146,6 +146,7 @@ void ControllerRunner::Shell::check_removals_later() {
   if (std::exchange(marks_.removals, true)) return;
   term_.call_after(kRemovalCheckDelay, in_term([](Shell& self) {
     self.marks_.removals = false;
+    self.post(TopicRemovalsDue{});
     self.queue_deletions();
   }));
 }
@@ -310,11 +311,12 @@ void ControllerRunner::Shell::end_preparation() {
 void ControllerRunner::Shell::write(const Effects& effects) {
   if (!effects.state_writes.empty() && !has_recorded_brokers()) return record_brokers_and_write(effects);
   log_effects(effects);
-  auto written = [removals = effects.topic_removals, stamps = needs_term_stamp(effects)](Shell& self, WritesEnd how, std::vector<StateOutcome> outcomes) {
+  auto written = [removals = effects.topic_removals, stamps = needs_term_stamp(effects)](Shell& self, WritesEnd how, WritesFinished result) {
     if (!self.on_writes_end(how)) return;
-    for (const TopicRemoval& removal : removals) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
+    for (const TopicRemoval& removal : removals)
+      if (!result.blocked_topics.contains(removal.topic)) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
     if (!removals.empty()) self.check_removals_later();
-    Task finish = [&self, outcomes = std::move(outcomes)]() mutable { self.perform(self.decide(WritesFinished{std::move(outcomes)})); };
+    Task finish = [&self, result = std::move(result)]() mutable { self.perform(self.decide(std::move(result))); };
     stamps ? self.raise_term_stamp(std::move(finish)) : finish();
   };
   FencedWrites::perform(ports_.session, epoch_version_, effects, in_term(std::move(written)));

@@ -238,7 +238,7 @@ void ControllerRunner::Shell::remove_notifications(std::string_view parent, cons
   std::vector<std::string> paths;
   for (const std::string& name : names) paths.push_back(znodes::child_path(parent, name));
   FencedWrites::remove(ports_.session, epoch_version_, std::move(paths),
-                       in_term([](Shell& self, WritesEnd how, std::vector<StateOutcome>) { self.on_writes_end(how); }));
+                       in_term([](Shell& self, WritesEnd how, const WritesFinished&) { self.on_writes_end(how); }));
 }
 
 }  // namespace quokka

@@ -65,6 +65,28 @@ TEST(TieredTopics, ADeletionIsRecordedWhicheverWriteIsLost) {
   }
 }
 
+TEST(TieredTopics, ADeletionIsNotRecordedIfItIsWithdrawnInTime) {
+  for (int steps = 0;; ++steps) {
+    SCOPED_TRACE(steps);
+    TieredRunners cluster;
+    cluster.request_deletion();
+    for (int left = steps; left > 0 && cluster.loop.run_one();) --left;
+    if (!cluster.zookeeper.has("/brokers/topics/t")) break;
+    cluster.zookeeper.erase("/admin/delete_topics/t");
+    cluster.loop.run_ready();
+    EXPECT_TRUE(cluster.zookeeper.has("/brokers/topics/t"));
+    EXPECT_FALSE(cluster.zookeeper.has(cluster.record));
+  }
+}
+
+TEST(TieredTopics, ADeletionThatAnEarlierReleaseHasRecordedIsCompleted) {
+  TieredRunners cluster;
+  cluster.zookeeper.put(cluster.record, "t");
+  cluster.request_deletion();
+  cluster.loop.run_ready();
+  cluster.expect_recorded_deletion();
+}
+
 TEST(TieredTopics, AClusterWithoutAStoreRecordsNothing) {
   TieredRunners cluster;
   cluster.zookeeper.erase(std::string(remote_layout::kStoreZnode));
