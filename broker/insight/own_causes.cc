@@ -287,9 +287,11 @@ void OwnCauses::add_deletion(const std::string& topic, const Found& found, Gathe
         if (outcome != ZkOutcome::ok) return (*tell)({});
         facts->since = WallTime{stat.ctime_ms};
         if (controller_.is_active())
-          return controller_.deletion_waits_for(topic, [tell](const std::set<BrokerId>& brokers) {
-            (*tell)({brokers.begin(), brokers.end()});
-          });
+          return controller_.deletion_waits_for(
+              topic, [facts, tell](const std::set<BrokerId>& brokers, std::string znode) {
+                facts->blocking_znode = std::move(znode);
+                (*tell)({brokers.begin(), brokers.end()});
+              });
         // The controller is an Apache Kafka broker. It deletes a topic once all brokers with
         // replicas of it are registered.
         session_.get(

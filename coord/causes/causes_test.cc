@@ -136,6 +136,9 @@ TEST(PartitionCauses, ATopicDeletionNamesTheBrokersThatItWaitsFor) {
   EXPECT_TRUE(tells(waits.advice, "quokka decommission --broker 3")) << waits.advice;
   EXPECT_TRUE(tells(waits.cause, "has failed on broker 2")) << waits.cause;
   EXPECT_EQ(explain(PendingDeletion{"old", WallTime{1}, {}, {}}).severity, Severity::notice);
+  const Problem blocked = explain(PendingDeletion{"old", WallTime{1}, {}, {}, "/note"});
+  EXPECT_EQ(blocked.severity, Severity::warning);
+  EXPECT_TRUE(tells(blocked.cause, "znode /note blocks")) << blocked.cause;
 }
 
 TEST(StopSafety, NamesWhatWouldBeMissed) {

@@ -382,6 +382,13 @@ Problem explain(const PendingDeletion& facts) {
          ", unless a controlled shutdown is in progress there.");
     problem.advice += (problem.advice.empty() ? "" : " ") + disk_advice(registered);
   }
+  if (problem.cause.empty() && !facts.blocking_znode.empty()) {
+    problem.cause = "The topic's replicas are deleted, but znode " + facts.blocking_znode +
+                    " blocks the removal of its znodes.";
+    problem.advice =
+        "Remove any children of that znode, or correct its ACL and its parent's. Do not remove the "
+        "topic's own znode, because its config and any remote objects would then remain.";
+  }
   if (problem.cause.empty()) {
     problem.severity = Severity::notice;
     problem.cause =

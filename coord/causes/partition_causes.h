@@ -59,6 +59,7 @@ struct PendingDeletion {
   // Brokers that host replicas, and are unregistered or have a failed log directory.
   std::vector<BrokerId> waits_for;
   std::vector<BrokerId> unregistered;
+  std::string blocking_znode{};  // It is set if the replicas are gone, and the znodes are not.
 };
 Problem explain(const PendingDeletion& facts);
 

@@ -656,7 +656,7 @@ ControllerCounts ControllerCore::counts() const {
   counts.unclean_leader_elections = unclean_leader_elections_;
   counts.topics_to_delete = picture_.deleting().size();
   for (const std::string& topic : picture_.deleting())
-    if (!deletion_waits_for(topic).empty()) ++counts.topics_ineligible_to_delete;
+    if (is_deletion_stuck(topic)) ++counts.topics_ineligible_to_delete;
   return counts;
 }
 

@@ -97,6 +97,13 @@ class ControllerCore {
   std::set<BrokerId> deletion_waits_for(const std::string& topic) const {
     return deletions_.waits_for(topic);
   }
+  // Returns the znode that blocks the removal of the topic's znodes, or an empty string.
+  std::string deletion_blocked_by(const std::string& topic) const {
+    return deletions_.blocking_znode(topic);
+  }
+  bool is_deletion_stuck(const std::string& topic) const {
+    return !deletion_waits_for(topic).empty() || !deletion_blocked_by(topic).empty();
+  }
   // Returns the reassignments in progress for `partitions`, or for all partitions if it is nullopt.
   std::map<TopicPartition, Assignment> reassignments(
       const std::optional<std::vector<TopicPartition>>& partitions) const {

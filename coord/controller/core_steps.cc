@@ -317,8 +317,9 @@ Effects ControllerCore::on(const WritesFinished& event) {
   for (const std::string& topic : std::exchange(removing_, {})) {
     // If the topic were forgotten, the next listing would give it leaders, and the deletion would
     // later remove the records that they have acknowledged.
-    if (event.blocked_topics.contains(topic)) {
-      deletions_.pause(topic);
+    if (const auto blocked = event.blocked_topics.find(topic);
+        blocked != event.blocked_topics.end()) {
+      deletions_.pause(topic, blocked->second);
       continue;
     }
     inquiries_.end_all_of(topic);

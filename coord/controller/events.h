@@ -318,9 +318,11 @@ struct StateOutcome {
 struct WritesFinished {
   // The results of Effects::state_writes, in the same order.
   std::vector<StateOutcome> outcomes;
-  // The topics of Effects::topic_removals whose znodes cannot be removed now. The runner delivers
-  // TopicRemovalsDue later.
-  std::set<std::string> blocked_topics{};
+  // The topics of Effects::topic_removals that remain, each with the znode that blocks its removal.
+  // The runner delivers TopicRemovalsDue later.
+  std::map<std::string, std::string> blocked_topics{};
+  // These remain because their deletion mark is gone. The runner reports them as new topics later.
+  std::set<std::string> withdrawn_topics{};
 };
 
 using ControllerEvent =

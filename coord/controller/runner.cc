@@ -92,8 +92,10 @@ void ControllerRunner::counts(Function<void(ControllerCounts)> answered) {
   shell_->loop().post([shell = shell_, answered = std::move(answered)]() mutable { answered(shell->counts()); });
 }
 
-void ControllerRunner::deletion_waits_for(std::string topic, Function<void(std::set<BrokerId>)> answered) {
-  shell_->loop().post([shell = shell_, topic = std::move(topic), answered = std::move(answered)]() mutable { answered(shell->deletion_waits_for(topic)); });
+void ControllerRunner::deletion_waits_for(std::string topic, Function<void(std::set<BrokerId>, std::string)> answered) {
+  shell_->loop().post([shell = shell_, topic = std::move(topic), answered = std::move(answered)]() mutable {
+    answered(shell->deletion_waits_for(topic), shell->deletion_blocked_by(topic));
+  });
 }
 
 }  // namespace quokka

@@ -148,8 +148,8 @@ class ControllerRunner {
   // What the controller knows, for metrics and tools, as the last event left it. Zeros when not the controller, but for unclean_leader_elections: all that
   // this process has made.
   void counts(Function<void(ControllerCounts)> answered);
-  // Brokers that a topic's deletion waits for, empty if it does not wait.
-  void deletion_waits_for(std::string topic, Function<void(std::set<BrokerId>)> answered);
+  // The brokers that a topic's deletion waits for, and the znode that blocks it. Both may be empty.
+  void deletion_waits_for(std::string topic, Function<void(std::set<BrokerId>, std::string)> answered);
 
  private:
   class Shell;  // everything that runs on the loop

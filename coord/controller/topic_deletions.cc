@@ -17,6 +17,17 @@ void TopicDeletions::begin(const std::string& topic) {
 void TopicDeletions::end(const std::string& topic) {
   deletions_.erase(topic);
   paused_.erase(topic);
+  blocking_znodes_.erase(topic);
+}
+
+void TopicDeletions::pause(const std::string& topic, const std::string& znode) {
+  paused_.insert(topic);
+  blocking_znodes_[topic] = znode;
+}
+
+std::string TopicDeletions::blocking_znode(const std::string& topic) const {
+  const auto found = blocking_znodes_.find(topic);
+  return found == blocking_znodes_.end() ? std::string() : found->second;
 }
 
 void TopicDeletions::remove_replicas(const TopicPartition& tp) {

@@ -30,8 +30,8 @@ class TopicDeletions {
   void begin(const std::string& topic);
   // Called when the topic's znodes are gone.
   void end(const std::string& topic);
-  // Called when the topic's znodes cannot be removed. finished() omits it until resume_all().
-  void pause(const std::string& topic) { paused_.insert(topic); }
+  // Called when a znode blocks the topic's removal. finished() omits the topic until resume_all().
+  void pause(const std::string& topic, const std::string& znode);
   void resume_all() { paused_.clear(); }
 
   // Called once the partition has no leader. Requests the deletion of each replica, unless it is
@@ -54,6 +54,8 @@ class TopicDeletions {
   // Returns the offline brokers that still host replicas of the topic. The result is empty if the
   // deletion is progressing or there is none.
   std::set<BrokerId> waits_for(const std::string& topic) const;
+  // Returns the znode of the last pause() in this deletion, or an empty string.
+  std::string blocking_znode(const std::string& topic) const;
 
  private:
   enum class Removal { waiting, requested, requested_before_change, done };
@@ -69,6 +71,7 @@ class TopicDeletions {
   std::set<BrokerId> retired_;
   std::map<std::string, Deletion> deletions_;
   std::set<std::string> paused_;
+  std::map<std::string, std::string> blocking_znodes_;  // Entries stay during a retry.
 };
 
 }  // namespace quokka

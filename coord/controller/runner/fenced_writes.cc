@@ -47,13 +47,13 @@ void FencedWrites::perform(ZookeeperSession& session, int32_t epoch_version, con
   self->reassignment_removals_ = effects.reassignment_removals;
   if (!self->reassignment_removals_.empty()) self->edit_reassignments();
   for (const TopicRemoval& removal : effects.topic_removals)
-    self->remove_if_requested(removal.topic, removal.id);
+    self->remove_topic(removal.topic, removal.id);
   std::vector<std::string> paths;
   for (const std::string& topic : effects.deletion_request_removals) paths.push_back(znodes::delete_topic_path(topic));
   if (effects.remove_preferred_election) paths.emplace_back(znodes::kPreferredReplicaElection);
   if (!paths.empty()) {
     ++self->under_way_;
-    self->remove_in_order(std::make_shared<std::vector<std::string>>(std::move(paths)), 0, nullptr);
+    self->remove_in_order(std::make_shared<std::vector<std::string>>(std::move(paths)), 0);
   }
   self->finish_one();
 }
@@ -67,7 +67,7 @@ void FencedWrites::set_data(ZookeeperSession& session, int32_t epoch_version, co
 void FencedWrites::remove(ZookeeperSession& session, int32_t epoch_version, std::vector<std::string> paths, Done done) {
   std::shared_ptr<FencedWrites> self(new FencedWrites(session, epoch_version, std::move(done)));
   ++self->under_way_;
-  self->remove_in_order(std::make_shared<std::vector<std::string>>(std::move(paths)), 0, nullptr);
+  self->remove_in_order(std::make_shared<std::vector<std::string>>(std::move(paths)), 0);
 }
 
 void FencedWrites::finish_one() {
@@ -77,7 +77,7 @@ void FencedWrites::finish_one() {
 void FencedWrites::end(WritesEnd how) {
   if (ended_) return;
   ended_ = true;
-  done_(how, {std::move(outcomes_), std::move(blocked_topics_)});
+  done_(how, std::move(result_));
 }
 
 ZkOp FencedWrites::epoch_check() const { return ZkOp::check(std::string(znodes::kControllerEpoch), guard_on("H29 a") ? epoch_version_ : -1); }
@@ -85,34 +85,43 @@ ZkOp FencedWrites::epoch_check() const { return ZkOp::check(std::string(znodes::
 void FencedWrites::fenced(std::vector<ZkOp> ops, Function<void(ZkOutcome)> done) {
   ops.insert(ops.begin(), epoch_check());
   session_.multi(std::move(ops), [self = shared_from_this(), done = std::move(done)](MultiResult result) mutable {
-    if (self->ended_) return;
-    if (result.failed_op() == size_t{0}) return self->end(WritesEnd::deposed);
-    switch (result.outcome) {
-      case ZkOutcome::ok:
-      case ZkOutcome::no_node:
-      case ZkOutcome::node_exists:
-      case ZkOutcome::bad_version:
-      case ZkOutcome::not_empty:
-      case ZkOutcome::connection_loss: return done(result.outcome);
-      case ZkOutcome::session_expired:
-        if (guard_on("H34 c")) self->end(WritesEnd::expired);
-        return;
-      case ZkOutcome::no_children_for_ephemerals:
-      case ZkOutcome::no_auth:
-      case ZkOutcome::invalid_argument:
-      case ZkOutcome::not_performed:
-      case ZkOutcome::failed:
-        log_error("A write of the controller to ZooKeeper failed: {}", result.outcome);
-        return self->end(WritesEnd::failed);
-    }
+    if (self->may_continue_after(result)) done(result.outcome);
   });
+}
+
+bool FencedWrites::may_continue_after(const MultiResult& result) {
+  if (ended_) return false;
+  if (result.failed_op() == size_t{0}) {
+    end(WritesEnd::deposed);
+    return false;
+  }
+  switch (result.outcome) {
+    case ZkOutcome::ok:
+    case ZkOutcome::no_node:
+    case ZkOutcome::node_exists:
+    case ZkOutcome::bad_version:
+    case ZkOutcome::not_empty:
+    case ZkOutcome::connection_loss: return true;
+    case ZkOutcome::session_expired:
+      if (guard_on("H34 c")) end(WritesEnd::expired);
+      break;
+    case ZkOutcome::no_children_for_ephemerals:
+    case ZkOutcome::no_auth:
+    case ZkOutcome::invalid_argument:
+    case ZkOutcome::not_performed:
+    case ZkOutcome::failed:
+      log_error("A write of the controller to ZooKeeper failed: {}", result.outcome);
+      end(WritesEnd::failed);
+      break;
+  }
+  return false;
 }
 
 // ---- States of partitions
 
 void FencedWrites::write_states(std::vector<StateWrite> writes) {
   writes_ = std::move(writes);
-  outcomes_.resize(writes_.size());
+  result_.outcomes.resize(writes_.size());
   std::shared_ptr<Chunk> chunk;
   std::vector<std::shared_ptr<Chunk>> chunks;
   for (size_t i = 0; i < writes_.size(); ++i) {
@@ -135,7 +144,7 @@ void FencedWrites::write_chunk(std::shared_ptr<Chunk> chunk) {
     if (outcome == ZkOutcome::connection_loss) return read_after_loss(chunk->indexes);
     for (size_t index : chunk->indexes) {
       if (outcome == ZkOutcome::ok) {
-        outcomes_[index].done = true;
+        result_.outcomes[index].done = true;
         finish_one();
       } else {
         write_alone(index);  // one of them failed and took the others along
@@ -149,7 +158,7 @@ void FencedWrites::write_alone(size_t index) {
   fenced({set_op(writes_[index])}, [this, index](ZkOutcome outcome) {
     if (outcome == ZkOutcome::connection_loss) return read_after_loss({index});
     if (outcome != ZkOutcome::ok) return read_again(index, false);
-    outcomes_[index].done = true;
+    result_.outcomes[index].done = true;
     finish_one();
   });
 }
@@ -157,7 +166,7 @@ void FencedWrites::write_alone(size_t index) {
 void FencedWrites::create_alone(size_t index, size_t step) {
   fenced({create_op(writes_[index], step)}, [this, index, step](ZkOutcome outcome) {
     if (outcome == ZkOutcome::no_node && step == 0) {
-      outcomes_[index].topic_gone = true;
+      result_.outcomes[index].topic_gone = true;
       return finish_one();
     }
     if (step < 2) {
@@ -166,7 +175,7 @@ void FencedWrites::create_alone(size_t index, size_t step) {
     }
     if (outcome == ZkOutcome::connection_loss) return read_after_loss({index});
     if (outcome != ZkOutcome::ok) return read_again(index, false);
-    outcomes_[index].done = true;
+    result_.outcomes[index].done = true;
     finish_one();
   });
 }
@@ -188,7 +197,7 @@ void FencedWrites::read_again(size_t index, bool may_be_done) {
                  if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
                  if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) return self->end(WritesEnd::failed);
                  const StateWrite& write = self->writes_[index];
-                 StateOutcome& result = self->outcomes_[index];
+                 StateOutcome& result = self->result_.outcomes[index];
                  if (outcome == ZkOutcome::ok) {
                    result.current = parse_state_znode(write.tp, data, stat);
                    if (guard_on("A20")) result.unreadable = !result.current;
@@ -207,37 +216,28 @@ void FencedWrites::look_for_topic(size_t index) {
     if (self->ended_) return;
     if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
     if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_node) return self->end(WritesEnd::failed);
-    self->outcomes_[index].topic_gone = outcome == ZkOutcome::no_node || stat.czxid != self->writes_[index].topic_created;
+    self->result_.outcomes[index].topic_gone = outcome == ZkOutcome::no_node || stat.czxid != self->writes_[index].topic_created;
     self->finish_one();
   });
 }
 
 // ---- Removals
 
-void FencedWrites::remove_in_order(std::shared_ptr<std::vector<std::string>> paths, size_t from, Task retry) {
+void FencedWrites::remove_in_order(std::shared_ptr<std::vector<std::string>> paths, size_t from) {
   if (from >= paths->size()) return finish_one();
   const size_t end = std::min(paths->size(), from + kOperationsMax);
   std::vector<ZkOp> ops;
-  for (size_t i = from; i < end; ++i) add_removal((*paths)[i], ops);
-  fenced(std::move(ops), [this, paths, from, end, retry = std::move(retry)](ZkOutcome outcome) mutable {
-    if (outcome == ZkOutcome::ok) return remove_in_order(paths, end, std::move(retry));
-    remove_alone(paths, from, std::move(retry));
+  for (size_t i = from; i < end; ++i) ops.push_back(ZkOp::remove((*paths)[i], kAnyVersion));
+  fenced(std::move(ops), [this, paths, from, end](ZkOutcome outcome) {
+    if (outcome == ZkOutcome::ok) return remove_in_order(paths, end);
+    remove_alone(paths, from);
   });
 }
 
-void FencedWrites::remove_alone(std::shared_ptr<std::vector<std::string>> paths, size_t at, Task retry) {
+void FencedWrites::remove_alone(std::shared_ptr<std::vector<std::string>> paths, size_t at) {
   if (at >= paths->size()) return finish_one();
-  std::vector<ZkOp> ops;
-  add_removal((*paths)[at], ops);
-  // Of a topic the request to delete it goes last. While that is there, nobody can create the topic anew, whose znodes must not be removed.
-  if (retry) ops.insert(ops.begin(), ZkOp::check(paths->back(), kAnyVersion));
-  fenced(std::move(ops), [this, paths, at, retry = std::move(retry)](ZkOutcome outcome) mutable {
-    if (outcome == ZkOutcome::connection_loss) return remove_alone(paths, at, std::move(retry));
-    // The controller of an earlier release has recorded the deletion already.
-    if (outcome == ZkOutcome::node_exists && deletion_records_.erase((*paths)[at]) != 0) return remove_alone(paths, at, std::move(retry));
-    if (outcome == ZkOutcome::not_empty && retry) return retry();
-    remove_alone(paths, at + 1, std::move(retry));
-  });
+  fenced({ZkOp::remove((*paths)[at], kAnyVersion)},
+         [this, paths, at](ZkOutcome outcome) { remove_alone(paths, outcome == ZkOutcome::connection_loss ? at : at + 1); });
 }
 
 }  // namespace quokka

@@ -4,7 +4,6 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -59,20 +58,21 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   void write_removal_record(const RemovalRecordWrite& write);
   void set_or_create(const std::string& path, const std::string& data);
 
-  // These are in topic_removals.cc. The first leaves the topic's znodes if its request has been removed.
-  void remove_if_requested(const std::string& topic, const TopicId& id);
-  void begin_removal(const std::string& topic, const TopicId& id);
-  void prepare_deletion_record(const std::string& topic, const TopicId& id);
-  void remove_topic(const std::string& topic);
-  void give_up_removal(const std::string& topic);
-  void add_removal(const std::string& path, std::vector<ZkOp>& ops) const;
+  // These are in topic_removals.cc.
+  struct Removal;
+  void remove_topic(const std::string& topic, const TopicId& id);
+  void list_topic(const std::shared_ptr<Removal>& removal);
+  void remove_next_znodes(const std::shared_ptr<Removal>& removal);
+  void on_removal_refused(const std::shared_ptr<Removal>& removal, const ZkOp& op, ZkOutcome outcome);
 
-  // In order; missing ones are skipped. `retry` runs when something was created below them meanwhile.
-  void remove_in_order(std::shared_ptr<std::vector<std::string>> paths, size_t from, Task retry);
-  void remove_alone(std::shared_ptr<std::vector<std::string>> paths, size_t at, Task retry);
+  // In order; missing ones and those with children are skipped.
+  void remove_in_order(std::shared_ptr<std::vector<std::string>> paths, size_t from);
+  void remove_alone(std::shared_ptr<std::vector<std::string>> paths, size_t at);
 
   ZkOp epoch_check() const;
   void fenced(std::vector<ZkOp> ops, Function<void(ZkOutcome)> done);
+  // Ends the writes if the result of a fenced transaction calls for it.
+  bool may_continue_after(const MultiResult& result);
   void finish_one();
   void end(WritesEnd how);
 
@@ -82,16 +82,13 @@ class FencedWrites : public std::enable_shared_from_this<FencedWrites> {
   bool ended_ = false;
   size_t under_way_ = 0;
   std::vector<StateWrite> writes_;
-  std::vector<StateOutcome> outcomes_;
+  WritesFinished result_;
   struct TopicEdit {
     std::optional<TopicId> id;
     std::map<PartitionIndex, Assignment> partitions;
   };
   std::map<std::string, TopicEdit> topic_edits_;
   std::vector<ReassignmentRemoval> reassignment_removals_;
-  std::map<std::string, int> tries_;  // of topic removals
-  std::map<std::string, ZkOp> deletion_records_;  // The key is the topic's znode, whose removal creates the record.
-  std::set<std::string> blocked_topics_;
 };
 
 }  // namespace quokka

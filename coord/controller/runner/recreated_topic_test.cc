@@ -427,62 +427,6 @@ TEST(DeletionMark, ATopicReturnsIfItsMarkIsRemovedByHand) {
   EXPECT_FALSE(scene.zookeeper.has(std::string(remote_layout::kDeletedTopicsZnode)));
 }
 
-// A foreign znode below the topic has a child that the brokers cannot list.
-struct BlockedDeletion : Scene {
-  BlockedDeletion() {
-    zookeeper.put(std::string(remote_layout::kStoreZnode), std::nullopt);
-    zookeeper.put(note + "/child", std::nullopt);
-    zookeeper.deny_reading(note, false);
-    zookeeper.put(kDeletion, std::nullopt);
-    for (int steps = 0; steps < 10'000 && loop.run_one();) ++steps;
-    EXPECT_FALSE(loop.run_one()) << "The controller retries without a pause";
-    EXPECT_TRUE(zookeeper.has(kTopic));
-  }
-
-  bool is_visible() const { return nodes.at(1)->view.get()->topic("t") != nullptr; }
-
-  const std::string note = std::string(kTopic) + "/remark";
-  const std::string record = std::string(remote_layout::kDeletedTopicsZnode) + "/" + id.str();
-};
-
-TEST(BlockedRemoval, IsRepeatedAfterAPause) {
-  BlockedDeletion scene;
-  scene.loop.advance(Duration::seconds(12));
-  scene.zookeeper.erase(scene.note + "/child");
-  scene.loop.advance(Duration::seconds(6));
-  EXPECT_FALSE(scene.zookeeper.has(kTopic));
-  EXPECT_TRUE(scene.zookeeper.has(scene.record));
-  scene.create_topic("t", {{1}});
-  EXPECT_TRUE(scene.is_visible());
-}
-
-TEST(BlockedRemoval, KeepsTheTopicHidden) {
-  BlockedDeletion scene;
-  for (int second = 0; second < 12; ++second) {
-    scene.create_topic("new-" + std::to_string(second), {{1}});  // The controller lists all topics.
-    ASSERT_FALSE(scene.is_visible()) << second;
-    scene.loop.advance(Duration::seconds(1));
-  }
-}
-
-TEST(BlockedRemoval, CanBeWithdrawnWithoutLosingRemoteRecords) {
-  BlockedDeletion scene;
-  EXPECT_FALSE(scene.zookeeper.has(scene.record));
-  scene.zookeeper.erase(kDeletion);
-  scene.loop.advance(Duration::seconds(12));
-  EXPECT_TRUE(scene.is_visible());
-  // The leader epochs of the remote segments must not be used again.
-  EXPECT_GT(scene.state("t", 0).leader_epoch, LeaderEpoch(0));
-}
-
-TEST(BlockedRemoval, EndsIfTheTopicIsReplacedByHand) {
-  BlockedDeletion scene;
-  scene.replace_topic();
-  scene.loop.run_ready();
-  EXPECT_TRUE(scene.is_visible());
-  scene.remove_topic("t");
-}
-
 TEST(DeletionMark, AStreamOfThemDoesNotStarveOtherChanges) {
   Scene scene;
   FakeSession& controller = *scene.nodes.at(1)->session;

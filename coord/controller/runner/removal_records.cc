@@ -63,7 +63,7 @@ void FencedWrites::write_removal_record(const RemovalRecordWrite& write) {
       std::vector{znodes::removal_record_path(write.broker, write.topic),
                   znodes::removal_records_path(write.broker)});
   // The broker's znode stays if it has other children.
-  if (write.record.empty()) return remove_in_order(std::move(paths), 0, nullptr);
+  if (write.record.empty()) return remove_in_order(std::move(paths), 0);
   set_or_create(paths->front(), znodes::encode_removal_record(write.record));
 }
 

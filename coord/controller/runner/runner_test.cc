@@ -570,7 +570,7 @@ TEST_F(ThreeBrokers, DeletionIsTakenUpByTheNextController) {
   loop.run_ready();
   EXPECT_TRUE(zookeeper.has("/brokers/topics/t"));
   std::set<BrokerId> waits;
-  nodes[1]->runner.deletion_waits_for("t", [&](std::set<BrokerId> found) { waits = std::move(found); });
+  nodes[1]->runner.deletion_waits_for("t", [&](std::set<BrokerId> found, const std::string&) { waits = std::move(found); });
   kill(1);
   ASSERT_EQ(controller(), 2);
   nodes[3]->answers = true;

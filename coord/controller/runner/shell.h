@@ -66,6 +66,7 @@ class ControllerRunner::Shell final : public ZookeeperListener, public std::enab
   }
   ControllerCounts counts();
   std::set<BrokerId> deletion_waits_for(const std::string& topic) const { return core_ ? core_->deletion_waits_for(topic) : std::set<BrokerId>(); }
+  std::string deletion_blocked_by(const std::string& topic) const { return core_ ? core_->deletion_blocked_by(topic) : std::string(); }
 
   void on_session(SessionEvent event) override;
   void on_watch(WatchEvent event, const std::string& path) override;

@@ -314,7 +314,10 @@ void ControllerRunner::Shell::write(const Effects& effects) {
   auto written = [removals = effects.topic_removals, stamps = needs_term_stamp(effects)](Shell& self, WritesEnd how, WritesFinished result) {
     if (!self.on_writes_end(how)) return;
     for (const TopicRemoval& removal : removals)
-      if (!result.blocked_topics.contains(removal.topic)) audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
+      if (result.withdrawn_topics.contains(removal.topic))
+        audit_observation("Topic " + removal.topic + " deleted", "Only its local logs were deleted, because somebody withdrew the deletion");
+      else if (!result.blocked_topics.contains(removal.topic))
+        audit_observation("Topic " + removal.topic + " deleted", "The controller completed its deletion");
     if (!removals.empty()) self.check_removals_later();
     Task finish = [&self, result = std::move(result)]() mutable { self.perform(self.decide(std::move(result))); };
     stamps ? self.raise_term_stamp(std::move(finish)) : finish();

@@ -267,7 +267,7 @@ void ControllerRunner::Shell::when_topic_deleted(std::string topic, Duration tim
   auto is_gone = [this, topic = std::move(topic)] {
     if (ports_.view.get()->topic(topic) != nullptr) return false;
     if (!core_ || core_->picture().topic(topic) == nullptr) return true;
-    return core_->picture().is_deleting(topic) && !core_->deletion_waits_for(topic).empty();
+    return core_->picture().is_deleting(topic) && core_->is_deletion_stuck(topic);
   };
   await_change(timeout, std::move(is_gone), std::move(done));
 }

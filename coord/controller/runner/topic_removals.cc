@@ -1,141 +1,182 @@
 // Removes the znodes of a topic whose replicas are deleted, and records the deletion for remote
 // storage.
+#include <algorithm>
 #include <map>
 #include <ranges>
+#include <utility>
 
 #include "coord/controller/runner/fenced_writes.h"
 #include "coord/remote/layout.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/log.h"
+#include "protocol/base/text_parts.h"
 
 namespace quokka {
 namespace {
 
-constexpr int kRemovalTriesMax = 5;
+constexpr int kAttemptsMax = 5;
 
-// Lists a znode and its descendants in the order of their removal. Its pending requests own it.
-class TreeListing : public std::enable_shared_from_this<TreeListing> {
+// Lists a topic's znode and its descendants in the order of their removal. Foreign znodes go first,
+// so that the partitions keep their leader epochs if one of them blocks the removal, and an
+// operator then withdraws the deletion. The pending requests own the listing.
+class TopicListing : public std::enable_shared_from_this<TopicListing> {
  public:
   using Done = Function<void(std::vector<std::string>)>;
+  enum class Kind { topic, partitions, partition, state, foreign };
 
-  TreeListing(ZookeeperSession& session, Done done) : session_(session), done_(std::move(done)) {}
+  TopicListing(ZookeeperSession& session, Done done) : session_(session), done_(std::move(done)) {}
 
-  void add(const std::string& path) {
+  void add(const std::string& path, Kind kind) {
     ++pending_;
-    const auto on_listed = [self = shared_from_this(), path](ZkOutcome outcome,
-                                                             const std::vector<std::string>& names,
-                                                             const ZnodeStat&) {
-      if (outcome == ZkOutcome::no_auth)
-        self->unreadable_.push_back(path);
-      else
-        self->readable_.emplace(path + "/\xff", path);
-      for (const std::string& name : names) self->add(znodes::child_path(path, name));
-      if (--self->pending_ == 0) self->finish();
+    const auto on_listed = [self = shared_from_this(), path, kind](
+                               ZkOutcome outcome, const std::vector<std::string>& names,
+                               const ZnodeStat&) {
+      if (outcome != ZkOutcome::no_node)
+        self->paths_.emplace(std::pair(kind != Kind::foreign, path + "/\xff"), path);
+      for (const std::string& name : names)
+        self->add(znodes::child_path(path, name), kind_of_child(kind, name));
+      if (--self->pending_ == 0)
+        self->done_(self->paths_ | std::views::values | std::ranges::to<std::vector>());
     };
     session_.get_children(path, Watch::no, on_listed);
   }
 
  private:
-  // A znode with hidden children stops the removal. It goes first, so that the partitions keep
-  // their leader epochs in case an operator then withdraws the deletion.
-  void finish() {
-    std::vector<std::string> paths = std::move(unreadable_);
-    paths.append_range(readable_ | std::views::values);
-    done_(std::move(paths));
+  static Kind kind_of_child(Kind parent, const std::string& name) {
+    if (parent == Kind::topic && name == "partitions") return Kind::partitions;
+    if (parent == Kind::partitions && number_in<int32_t>(name)) return Kind::partition;
+    return parent == Kind::partition && name == "state" ? Kind::state : Kind::foreign;
   }
 
   ZookeeperSession& session_;
   Done done_;
   size_t pending_ = 0;
   // The key ends with a byte that no name contains, so each znode sorts after its descendants.
-  std::map<std::string, std::string> readable_;
-  std::vector<std::string> unreadable_;
+  std::map<std::pair<bool, std::string>, std::string> paths_;
 };
 
 }  // namespace
 
-// This is a read and not a check in the transactions, which would fail on a request whose ACL
-// excludes the brokers.
-void FencedWrites::remove_if_requested(const std::string& topic, const TopicId& id) {
-  ++under_way_;
-  const auto on_read = [self = shared_from_this(), topic, id](ZkOutcome outcome, const ZnodeStat&) {
-    if (self->ended_) return;
-    if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
-    if (outcome == ZkOutcome::no_node)
-      log_warn(
-          "Topic {} will return without its local logs, because somebody has removed the request "
-          "{} during its deletion",
-          topic, znodes::delete_topic_path(topic));
-    else
-      self->begin_removal(topic, id);
-    self->finish_one();
-  };
-  session_.exists(znodes::delete_topic_path(topic), Watch::no, on_read);
-}
+// The progress of one topic's removal. The pending ZooKeeper request owns it.
+struct FencedWrites::Removal {
+  std::string topic;
+  std::string mark = znodes::delete_topic_path(topic);
+  std::string config = znodes::config_path(znodes::ConfigType::topics, topic);
+  // It lets the sweeper delete the topic's objects. It is created in the transaction that removes
+  // the topic's znode, so a topic whose deletion is withdrawn never has one.
+  std::optional<ZkOp> record{};
+  std::vector<std::string> paths{};  // The last ones are the topic's znode, `config` and `mark`.
+  size_t removed = 0;
+  // While the mark exists, no broker creates a successor, whose znodes must not be removed. The
+  // check is omitted if the mark's ACL denies it.
+  bool checks_mark = true;
+  bool has_lost_response = false;
+  int attempts = 1;
+  std::string last_failed{};
+};
 
 // In a cluster with remote storage, every deletion is recorded. The topic's config does not decide,
 // because a topic that was tiered earlier has objects too.
-void FencedWrites::begin_removal(const std::string& topic, const TopicId& id) {
-  if (id.is_zero()) return remove_topic(topic);
+void FencedWrites::remove_topic(const std::string& topic, const TopicId& id) {
   ++under_way_;
-  const auto on_read = [self = shared_from_this(), topic, id](ZkOutcome outcome, const ZnodeStat&) {
+  const auto removal = std::make_shared<Removal>(topic);
+  if (id.is_zero()) return list_topic(removal);
+  const auto on_read = [self = shared_from_this(), removal, id](ZkOutcome outcome,
+                                                                const ZnodeStat&) {
     if (self->ended_) return;
-    if (outcome == ZkOutcome::ok) return self->prepare_deletion_record(topic, id);
     if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
-    if (outcome != ZkOutcome::no_node) return self->end(WritesEnd::failed);
-    self->remove_topic(topic);
-    self->finish_one();
+    if (outcome == ZkOutcome::ok)
+      removal->record = ZkOp::create(
+          znodes::child_path(remote_layout::kDeletedTopicsZnode, id.str()), removal->topic);
+    else if (outcome != ZkOutcome::no_node)
+      return self->end(WritesEnd::failed);
+    self->list_topic(removal);
   };
   session_.exists(std::string(remote_layout::kStoreZnode), Watch::no, on_read);
 }
 
-void FencedWrites::prepare_deletion_record(const std::string& topic, const TopicId& id) {
-  const std::string parent(remote_layout::kDeletedTopicsZnode);
-  deletion_records_.emplace(znodes::topic_path(topic),
-                            ZkOp::create(znodes::child_path(parent, id.str()), topic));
-  fenced({ZkOp::create(parent, std::nullopt)}, [this, topic, id](ZkOutcome outcome) {
-    if (outcome == ZkOutcome::connection_loss) return prepare_deletion_record(topic, id);
-    remove_topic(topic);
-    finish_one();
-  });
-}
-
-// The record lets the sweeper delete the topic's objects. It is in the transaction that removes the
-// topic's znode, so that a topic whose deletion is withdrawn never has one.
-void FencedWrites::add_removal(const std::string& path, std::vector<ZkOp>& ops) const {
-  ops.push_back(ZkOp::remove(path, kAnyVersion));
-  if (const auto record = deletion_records_.find(path); record != deletion_records_.end())
-    ops.push_back(record->second);
-}
-
-void FencedWrites::remove_topic(const std::string& topic) {
-  ++under_way_;
-  const auto retry = [self = shared_from_this(), topic] {
-    if (++self->tries_[topic] >= kRemovalTriesMax) return self->give_up_removal(topic);
-    self->remove_topic(topic);
-    self->finish_one();
-  };
-  const auto on_listed = [self = shared_from_this(), topic, retry](std::vector<std::string> paths) {
+void FencedWrites::list_topic(const std::shared_ptr<Removal>& removal) {
+  const auto on_listed = [self = shared_from_this(), removal](std::vector<std::string> paths) {
     if (self->ended_) return;
-    paths.push_back(znodes::config_path(znodes::ConfigType::topics, topic));
-    paths.push_back(znodes::delete_topic_path(topic));
-    self->remove_in_order(std::make_shared<std::vector<std::string>>(std::move(paths)), 0, retry);
+    removal->paths = std::move(paths);
+    removal->paths.push_back(removal->config);
+    removal->paths.push_back(removal->mark);
+    removal->removed = 0;
+    self->remove_next_znodes(removal);
   };
-  std::make_shared<TreeListing>(session_, on_listed)->add(znodes::topic_path(topic));
+  std::make_shared<TopicListing>(session_, on_listed)
+      ->add(znodes::topic_path(removal->topic), TopicListing::Kind::topic);
 }
 
-void FencedWrites::give_up_removal(const std::string& topic) {
+void FencedWrites::remove_next_znodes(const std::shared_ptr<Removal>& removal) {
+  constexpr size_t kRemovedTogether = 3;  // the topic's znode, its config and the mark
+  const std::vector<std::string>& paths = removal->paths;
+  if (removal->removed == paths.size()) return finish_one();
+  size_t until = removal->removed + kOperationsMax;
+  if (until + kRemovedTogether > paths.size()) until = paths.size();
+
+  const std::string topic_path = znodes::topic_path(removal->topic);
+  std::vector<ZkOp> ops{epoch_check()};
+  if (removal->checks_mark) ops.push_back(ZkOp::check(removal->mark, kAnyVersion));
+  for (size_t i = removal->removed; i < until; ++i) {
+    ops.push_back(ZkOp::remove(paths[i], kAnyVersion));
+    if (removal->record && paths[i] == topic_path) ops.push_back(*removal->record);
+  }
+  auto on_result = [self = shared_from_this(), removal, until, ops](const MultiResult& result) {
+    if (self->ended_) return;
+    if (const size_t failed = result.failed_op().value_or(0); failed > 0)
+      return self->on_removal_refused(removal, ops[failed], result.outcome);
+    if (!self->may_continue_after(result)) return;
+    if (result.outcome == ZkOutcome::ok)
+      removal->removed = until;
+    else if (result.outcome == ZkOutcome::connection_loss)
+      removal->has_lost_response = removal->checks_mark = true;
+    else
+      return self->end(WritesEnd::failed);
+    self->remove_next_znodes(removal);
+  };
+  session_.multi(std::move(ops), std::move(on_result));
+}
+
+void FencedWrites::on_removal_refused(const std::shared_ptr<Removal>& removal, const ZkOp& op,
+                                      ZkOutcome outcome) {
+  const bool is_missing = outcome == ZkOutcome::no_node;
+  if (is_missing && op.path == removal->mark) {
+    if (!removal->has_lost_response) {
+      log_warn(
+          "Topic {} will return without its local logs, because somebody has removed the request "
+          "{} during its deletion",
+          removal->topic, removal->mark);
+      result_.withdrawn_topics.insert(removal->topic);
+    }
+    return finish_one();
+  }
+  if (is_missing && op.path == removal->config) {
+    std::erase(removal->paths, removal->config);
+    return remove_next_znodes(removal);
+  }
+  if (op.kind == ZkOp::Kind::check && !removal->has_lost_response) {
+    removal->checks_mark = false;
+    return remove_next_znodes(removal);
+  }
+  // The controller of an earlier release has recorded the deletion already.
+  if (outcome == ZkOutcome::node_exists) {
+    removal->record.reset();
+    return remove_next_znodes(removal);
+  }
+  if ((is_missing || outcome == ZkOutcome::not_empty) && ++removal->attempts <= kAttemptsMax &&
+      std::exchange(removal->last_failed, op.path) != op.path) {
+    if (op.kind != ZkOp::Kind::create) return list_topic(removal);
+    return fenced({ZkOp::create(std::string(remote_layout::kDeletedTopicsZnode), std::nullopt)},
+                  [this, removal](ZkOutcome) { remove_next_znodes(removal); });
+  }
   log_error(
-      "Some znodes of the deleted topic {} remain, because their ACLs exclude the brokers, they "
-      "have unexpected children, or somebody keeps creating them",
-      topic);
-  const auto on_read = [self = shared_from_this(), topic](ZkOutcome outcome, const ZnodeStat&) {
-    if (self->ended_) return;
-    if (outcome == ZkOutcome::session_expired) return self->end(WritesEnd::expired);
-    if (outcome != ZkOutcome::no_node) self->blocked_topics_.insert(topic);
-    self->finish_one();
-  };
-  session_.exists(znodes::topic_path(topic), Watch::no, on_read);
+      "The deletion of topic {} is blocked by znode {}: {}. Remove any children of that znode, or "
+      "correct its ACL and its parent's. Do not remove the topic's own znode. The controller "
+      "retries every few seconds",
+      removal->topic, op.path, outcome);
+  result_.blocked_topics.emplace(removal->topic, op.path);
+  finish_one();
 }
 
 }  // namespace quokka

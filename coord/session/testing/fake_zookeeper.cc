@@ -208,13 +208,15 @@ ZkOutcome FakeZookeeper::perform(Transaction& txn, const ZkOp& op, ZkOpResult& r
   if (op.data && op.data->size() > data_bytes_max_) return ZkOutcome::invalid_argument;
   switch (op.kind) {
     case ZkOp::Kind::create: return create(txn, op, result);
-    case ZkOp::Kind::remove: return remove(txn, op.path, op.version);
+    case ZkOp::Kind::remove:
+      return txn.session != 0 && irremovable_.contains(op.path) && has(op.path) ? ZkOutcome::no_auth : remove(txn, op.path, op.version);
     case ZkOp::Kind::check:
     case ZkOp::Kind::set: break;
   }
   if (!is_valid_znode_path(op.path)) return ZkOutcome::invalid_argument;
   auto found = nodes_.find(op.path);
   if (found == nodes_.end()) return ZkOutcome::no_node;
+  if (op.kind == ZkOp::Kind::check && denied_.contains(op.path)) return ZkOutcome::no_auth;
   if (op.version != kAnyVersion && op.version != found->second.stat.version) return ZkOutcome::bad_version;
   txn.writes.push_back({txn.zxid, txn.session, op});
   if (op.kind == ZkOp::Kind::check) return ZkOutcome::ok;

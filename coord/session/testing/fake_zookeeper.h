@@ -54,6 +54,8 @@ class FakeZookeeper {
 
   // get() and get_children() of this path end in no_auth, as with an ACL that excludes the client. Newer servers deny exists() too.
   void deny_reading(const std::string& path, bool denies_exists) { denied_[path] = denies_exists; }
+  // Removing this path ends in no_auth, as with an ACL of its parent that excludes the client. A check does so after deny_reading().
+  void deny_removing(const std::string& path) { irremovable_.insert(path); }
 
   struct Backup;
   Backup backup() const;
@@ -119,6 +121,7 @@ class FakeZookeeper {
   std::map<std::string, std::set<int64_t>> child_watches_;
   std::vector<Write> writes_;
   std::map<std::string, bool> denied_;
+  std::set<std::string> irremovable_;
 };
 
 // The default value is an empty ZooKeeper.
