@@ -176,7 +176,10 @@ void KafkaProducer::send(const std::string& topic, int32_t partition, std::strin
 }
 
 const std::vector<Delivery>& KafkaProducer::flush(int timeout_ms) {
-  require(producer_->flush(timeout_ms), "waiting for records to be acknowledged");
+  const RdKafka::ErrorCode flushed = producer_->flush(timeout_ms);
+  // The dump shows whether the records are queued in the client or wait for a broker's response.
+  if (flushed != RdKafka::ERR_NO_ERROR) rd_kafka_dump(stderr, producer_->c_ptr());
+  require(flushed, "waiting for records to be acknowledged");
   if (deliveries_.size() != sent_)
     throw std::runtime_error(std::to_string(sent_) + " records sent, " + std::to_string(deliveries_.size()) + " decided");
   return deliveries_;

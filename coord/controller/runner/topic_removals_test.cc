@@ -131,11 +131,15 @@ TEST(TopicRemoval, ALostResponseIsSurvivedAndSparesASuccessor) {
     if (is_last) run_until_gone("/brokers/topics/t/partitions/0");
     cluster.nodes.at(1)->session->lose_writes(1, true);
     run_until_gone(kMark);
-    if (is_last) cluster.put_topic({2, 2});
+    if (is_last) {
+      cluster.put_topic({2, 2});
+      // The successor needs two transactions too, and only the second would miss the mark.
+      for (int i = 0; i < 400; ++i) cluster.zookeeper.put(kNote + std::to_string(i), std::nullopt);
+    }
     cluster.loop.advance(Duration::seconds(6));
     EXPECT_TRUE(cluster.is_recorded());
     EXPECT_EQ(cluster.zookeeper.has(kTopic), is_last);
-    EXPECT_EQ(cluster.is_visible(), is_last);
+    EXPECT_EQ(cluster.zookeeper.has(kNote + std::to_string(0)), is_last);
   }
 }
 
