@@ -270,10 +270,11 @@ void OwnCauses::add_deletions(const Question& question, const Found& found,
 
 void OwnCauses::add_deletion(const std::string& topic, const Found& found, Gathering& gathering) {
   const auto facts = std::make_shared<PendingDeletion>();
+  const auto is_pending = std::make_shared<bool>(false);
   using Tell = Function<void(std::vector<BrokerId>)>;
   const auto tell = std::make_shared<Tell>(gathering.expect<std::vector<BrokerId>>(
-      [this, facts, found](std::vector<BrokerId> waits_for) {
-        if (!facts->since) return;  // the deletion has finished
+      [this, facts, is_pending, found](std::vector<BrokerId> waits_for) {
+        if (!*is_pending) return;
         const ClusterViewPtr view = context_.view().get();
         facts->waits_for = std::move(waits_for);
         std::ranges::copy_if(facts->waits_for, std::back_inserter(facts->unregistered),
@@ -283,9 +284,10 @@ void OwnCauses::add_deletion(const std::string& topic, const Found& found, Gathe
   facts->topic = topic;
   session_.exists(
       znodes::delete_topic_path(topic), Watch::no,
-      [this, topic, facts, tell](ZkOutcome outcome, const ZnodeStat& stat) {
-        if (outcome != ZkOutcome::ok) return (*tell)({});
-        facts->since = WallTime{stat.ctime_ms};
+      [this, topic, facts, is_pending, tell](ZkOutcome outcome, const ZnodeStat& stat) {
+        if (outcome != ZkOutcome::ok && outcome != ZkOutcome::no_auth) return (*tell)({});
+        *is_pending = true;
+        if (outcome == ZkOutcome::ok) facts->since = WallTime{stat.ctime_ms};
         if (controller_.is_active())
           return controller_.deletion_waits_for(
               topic, [facts, tell](const std::set<BrokerId>& brokers, std::string znode) {

@@ -386,8 +386,10 @@ Problem explain(const PendingDeletion& facts) {
     problem.cause = "The topic's replicas are deleted, but znode " + facts.blocking_znode +
                     " blocks the removal of its znodes.";
     problem.advice =
-        "Remove any children of that znode, or correct its ACL and its parent's. Do not remove the "
-        "topic's own znode, because its config and any remote objects would then remain.";
+        "Remove that znode if it is foreign, and otherwise its children, or correct its ACL and "
+        "its "
+        "parent's. Do not remove the topic's own znode, because its config and any remote objects "
+        "would then remain.";
   }
   if (problem.cause.empty()) {
     problem.severity = Severity::notice;

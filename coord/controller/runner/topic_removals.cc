@@ -126,6 +126,10 @@ void FencedWrites::remove_next_znodes(const std::shared_ptr<Removal>& removal) {
     if (self->ended_) return;
     if (const size_t failed = result.failed_op().value_or(0); failed > 0)
       return self->on_removal_refused(removal, ops[failed], result.outcome);
+    // Deeply nested foreign znodes can exceed the size limit of a request.
+    if (result.outcome == ZkOutcome::invalid_argument)
+      return self->on_removal_refused(
+          removal, ZkOp::remove(removal->paths[removal->removed], kAnyVersion), result.outcome);
     if (!self->may_continue_after(result)) return;
     if (result.outcome == ZkOutcome::ok)
       removal->removed = until;
@@ -171,7 +175,7 @@ void FencedWrites::on_removal_refused(const std::shared_ptr<Removal>& removal, c
                   [this, removal](ZkOutcome) { remove_next_znodes(removal); });
   }
   log_error(
-      "The deletion of topic {} is blocked by znode {}: {}. Remove any children of that znode, or "
+      "The deletion of topic {} is blocked by znode {}: {}. Remove the foreign znodes there, or "
       "correct its ACL and its parent's. Do not remove the topic's own znode. The controller "
       "retries every few seconds",
       removal->topic, op.path, outcome);
