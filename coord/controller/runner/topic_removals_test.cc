@@ -118,6 +118,20 @@ TEST(TopicRemoval, AMarkWithAChildBlocksIt) {
   EXPECT_FALSE(cluster.zookeeper.has(kTopic));
 }
 
+TEST(TopicRemoval, AnOversizedTransactionBlocksOnlyItsTopic) {
+  LargeTopic cluster;
+  std::string deepest = kNote;
+  for (int i = 0; i < 100; ++i) deepest += "/" + std::string(250, 'x');
+  cluster.zookeeper.put(deepest, std::nullopt);
+  cluster.zookeeper.put(kMark, std::nullopt);
+  cluster.loop.advance(Duration::seconds(1));
+  EXPECT_EQ(cluster.blocking_znode(), deepest);
+  cluster.zookeeper.erase(kNote);
+  cluster.loop.advance(Duration::seconds(6));
+  EXPECT_FALSE(cluster.zookeeper.has(kTopic));
+  EXPECT_EQ(cluster.zookeeper.data("/controller_epoch"), "1");
+}
+
 TEST(TopicRemoval, ALostResponseIsSurvivedAndSparesASuccessor) {
   for (const bool is_last : {false, true}) {
     LargeTopic cluster;
@@ -140,6 +154,7 @@ TEST(TopicRemoval, ALostResponseIsSurvivedAndSparesASuccessor) {
     EXPECT_TRUE(cluster.is_recorded());
     EXPECT_EQ(cluster.zookeeper.has(kTopic), is_last);
     EXPECT_EQ(cluster.zookeeper.has(kNote + std::to_string(0)), is_last);
+    EXPECT_EQ(cluster.is_visible(), is_last);
   }
 }
 

@@ -234,6 +234,9 @@ ZkOutcome FakeZookeeper::perform(Transaction& txn, const ZkOp& op, ZkOpResult& r
 MultiResult FakeZookeeper::run(int64_t session, const std::vector<ZkOp>& ops) {
   MultiResult result;
   result.results.resize(ops.size());
+  size_t path_bytes = 0;
+  for (const ZkOp& op : ops) path_bytes += op.path.size();
+  if (path_bytes > 1024 * 1024) return {ZkOutcome::invalid_argument, std::move(result.results)};  // the default of jute.maxbuffer
   Transaction txn;
   txn.zxid = ++zxid_;
   txn.session = session;
