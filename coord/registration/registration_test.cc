@@ -74,7 +74,7 @@ TEST_F(ClusterSetup, AnExpiredSessionIsTold) {
   server.expire(zk.session_id());
   loop.run_ready();
   ASSERT_TRUE(done);
-  EXPECT_EQ(done->error().message, "cannot create znode /a: session expired");
+  EXPECT_EQ(done->error().message, "cannot create znode /a: the ZooKeeper session expired");
 }
 
 TEST_F(ClusterSetup, TheFirstBrokerMakesTheClusterId) {

@@ -37,7 +37,8 @@ void ensure_paths_from(ZookeeperSession& session, size_t next, Function<void(Sta
 }  // namespace
 
 Error zookeeper_error(std::string_view what, std::string_view path, ZkOutcome outcome) {
-  return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "cannot " + std::string(what) + " znode " + std::string(path) + ": " + std::string(name(outcome))};
+  const std::string cause(outcome == ZkOutcome::session_expired ? "the ZooKeeper session expired" : name(outcome));
+  return Error{ErrorCode::UNKNOWN_SERVER_ERROR, "cannot " + std::string(what) + " znode " + std::string(path) + ": " + cause};
 }
 
 void ensure_path(ZookeeperSession& session, std::string path, Function<void(Status)> done) {
