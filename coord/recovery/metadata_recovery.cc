@@ -6,6 +6,7 @@
 #include "coord/recovery/generation.h"
 #include "coord/remote/tiering_configs.h"
 #include "coord/session/ensure_path.h"
+#include "coord/session/topic_listing.h"
 #include "coord/znodes/broker.h"
 #include "coord/znodes/config.h"
 #include "coord/znodes/controller.h"
@@ -283,7 +284,8 @@ void MetadataRecovery::recover_next_topic() {
                     std::string(znodes::kControllerEpoch),
                     std::string(znodes::kController),
                     std::string(znodes::kRemovedReplicas),
-                    znodes::removal_records_path(logs_.broker)};
+                    znodes::removal_records_path(logs_.broker),
+                    znodes::topic_partitions_path(name)};
   // A controller that has outlived the restore may have written states of unassigned partitions.
   while (!left.partitions.empty() && paths.size() < kRecoveryOpsMax) {
     const PartitionIndex index = left.partitions.extract(left.partitions.begin()).value();
@@ -325,7 +327,7 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
   if (stored->id.is_zero()) stored->id = topic.id;
   std::vector<std::string> added, marked;
   std::vector<ZkOp> states;
-  auto read = now.begin() + 8;
+  auto read = now.begin() + 9;
   znodes::RemovalRecord distrusted;
   // No broker runs beside the tool, so the next controller may be Kafka, which trusts the backup.
   const bool marks = !settings_.stamp && !generation_.is_applied && !generation_.is_confirmed;
@@ -359,8 +361,8 @@ MetadataRecovery::Ops MetadataRecovery::recover_topic(const LocalLogs::Topic& to
         " were elected without these logs. Kafka replaces them with the leaders' logs, "
         "so copy this topic's directories before you start Kafka.");
   if (*stored != before) ops->push_back(znode.put(znodes::encode(*stored)));
-  if (!states.empty() && (!znode.exists || znode.stat.children == 0))
-    ops->push_back(ZkOp::create(znodes::topic_partitions_path(topic.name), std::nullopt));
+  if (const StoredZnode& partitions = now[8]; !states.empty() && !partitions.exists)
+    ops->push_back(ZkOp::create(partitions.path, std::nullopt));
   ops->insert(ops->end(), states.begin(), states.end());
   add_removal_record(distrusted, removals, std::span(now).subspan(6, 2), *ops);
   // The current controller would send the new epochs with the old assignments.
@@ -390,31 +392,40 @@ void MetadataRecovery::add_conflict(const Replacement& candidate) {
 // Another broker may replace the topic meanwhile. The new znodes can have the same versions as the
 // old ones, but the config's version rises. So the config is read first, and guards the removal.
 void MetadataRecovery::replace_topic(const Replacement& replacement) {
-  const std::string& name = replacement.topic.name;
-  std::vector paths{znodes::config_path(znodes::ConfigType::topics, name)};
-  for (const auto& [index, replicas] : replacement.earlier.partitions)
-    paths.push_back(znodes::partition_state_path(name, index));
-  for (const auto& [index, replicas] : replacement.earlier.partitions)
-    paths.push_back(znodes::partition_path(name, index));
-  paths.push_back(znodes::topic_partitions_path(name));
-  paths.push_back(znodes::topic_path(name));
-  edit(std::move(paths),
-       std::bind_front(&MetadataRecovery::remove_earlier_topic, this, replacement),
-       then(&MetadataRecovery::recover_next_topic));
+  const auto on_listed = [this, replacement](std::vector<std::string> paths) {
+    const std::string& name = replacement.topic.name;
+    // These are named even if they are not listed, because a controller may be creating them.
+    std::vector<std::string> regular;
+    for (const auto& [index, replicas] : replacement.earlier.partitions)
+      regular.push_back(znodes::partition_state_path(name, index));
+    for (const auto& [index, replicas] : replacement.earlier.partitions)
+      regular.push_back(znodes::partition_path(name, index));
+    regular.push_back(znodes::topic_partitions_path(name));
+    regular.push_back(znodes::topic_path(name));
+    const std::set<std::string> is_regular(regular.begin(), regular.end());
+    std::erase_if(paths, [&](const std::string& path) { return is_regular.contains(path); });
+    paths.insert(paths.begin(), znodes::config_path(znodes::ConfigType::topics, name));
+    paths.append_range(regular);
+    edit(std::move(paths),
+         std::bind_front(&MetadataRecovery::remove_earlier_topic, this, replacement),
+         then(&MetadataRecovery::recover_next_topic));
+  };
+  list_topic_znodes(session_, replacement.topic.name, scope_.bind(on_listed));
 }
 
 MetadataRecovery::Ops MetadataRecovery::remove_earlier_topic(const Replacement& replacement,
                                                              const StoredZnodes& now) {
   const StoredZnode &config = now.front(), &topic = now.back();
   const auto children_first = std::span(now).subspan(1);
+  const size_t partitions = replacement.earlier.partitions.size();
+  const auto states = children_first.last(2 * partitions + 2).first(partitions);
   std::vector<ZkOp> ops;
   if (!topic.exists || topic.stat.czxid != replacement.earlier_created) {
     LocalLogs::Logs& left = logs_.topics.emplace(replacement.topic, replacement.logs).first->second;
     left.partitions.insert(replacement.logs.partitions.begin(), replacement.logs.partitions.end());
     return ops;
   }
-  if (may_have_had_leader(replacement,
-                          children_first.first(replacement.earlier.partitions.size()))) {
+  if (may_have_had_leader(replacement, states)) {
     add_conflict(replacement);
     return ops;
   }

@@ -213,6 +213,27 @@ TEST_F(MetadataRecoveryTest, ATopicReplacesThatOfTheBackupOnlyIfItIsKnownToBeNew
   EXPECT_EQ(topic().partitions.at(kFirst), std::vector{BrokerId(2)});
 }
 
+// A guard outlives the restore if the session that has removed it since the backup does.
+TEST_F(MetadataRecoveryTest, AGuardInTheBackupDoesNotPreventTheReplacementOfItsTopic) {
+  ASSERT_TRUE(recover(1));
+  const int64_t created = zookeeper_.stat(znodes::topic_path("orders")).czxid;
+  zookeeper_.put(znodes::partition_path("orders", kFirst) + "/quokka_update_1_1", std::nullopt);
+  common_zxid_ = created + 1;
+  ASSERT_TRUE(start(2, TopicId{8, 8}, {{kFirst}, created + 9}));
+  EXPECT_EQ(topic().id, (TopicId{8, 8}));
+}
+
+TEST_F(MetadataRecoveryTest, AGuardInTheBackupIsNotTakenForThePartitions) {
+  restore_backup();
+  znodes::Topic stored;
+  stored.id = kOrdersId;
+  stored.partitions[kFirst] = {BrokerId(1)};
+  zookeeper_.put(znodes::topic_path("orders"), znodes::encode(stored));
+  zookeeper_.put(znodes::topic_path("orders") + "/quokka_update_1_1", std::nullopt);
+  ASSERT_TRUE(recover(1));
+  EXPECT_TRUE(state().eligibility.is_restored);
+}
+
 TEST_F(MetadataRecoveryTest, TheSlowerOfTwoBrokersDoesNotRemoveTheNewTopic) {
   restore_backup();
   LocalLogs::Logs many;

@@ -1,59 +1,18 @@
 // Removes the znodes of a topic whose replicas are deleted, and records the deletion for remote
 // storage.
 #include <algorithm>
-#include <map>
-#include <ranges>
 #include <utility>
 
 #include "coord/controller/runner/fenced_writes.h"
 #include "coord/remote/layout.h"
+#include "coord/session/topic_listing.h"
 #include "coord/znodes/paths.h"
 #include "protocol/base/log.h"
-#include "protocol/base/text_parts.h"
 
 namespace quokka {
 namespace {
 
 constexpr int kAttemptsMax = 5;
-
-// Lists a topic's znode and its descendants in the order of their removal. Foreign znodes go first,
-// so that the partitions keep their leader epochs if one of them blocks the removal, and an
-// operator then withdraws the deletion. The pending requests own the listing.
-class TopicListing : public std::enable_shared_from_this<TopicListing> {
- public:
-  using Done = Function<void(std::vector<std::string>)>;
-  enum class Kind { topic, partitions, partition, state, foreign };
-
-  TopicListing(ZookeeperSession& session, Done done) : session_(session), done_(std::move(done)) {}
-
-  void add(const std::string& path, Kind kind) {
-    ++pending_;
-    const auto on_listed = [self = shared_from_this(), path, kind](
-                               ZkOutcome outcome, const std::vector<std::string>& names,
-                               const ZnodeStat&) {
-      if (outcome != ZkOutcome::no_node)
-        self->paths_.emplace(std::pair(kind != Kind::foreign, path + "/\xff"), path);
-      for (const std::string& name : names)
-        self->add(znodes::child_path(path, name), kind_of_child(kind, name));
-      if (--self->pending_ == 0)
-        self->done_(self->paths_ | std::views::values | std::ranges::to<std::vector>());
-    };
-    session_.get_children(path, Watch::no, on_listed);
-  }
-
- private:
-  static Kind kind_of_child(Kind parent, const std::string& name) {
-    if (parent == Kind::topic && name == "partitions") return Kind::partitions;
-    if (parent == Kind::partitions && number_in<int32_t>(name)) return Kind::partition;
-    return parent == Kind::partition && name == "state" ? Kind::state : Kind::foreign;
-  }
-
-  ZookeeperSession& session_;
-  Done done_;
-  size_t pending_ = 0;
-  // The key ends with a byte that no name contains, so each znode sorts after its descendants.
-  std::map<std::pair<bool, std::string>, std::string> paths_;
-};
 
 }  // namespace
 
@@ -104,8 +63,7 @@ void FencedWrites::list_topic(const std::shared_ptr<Removal>& removal) {
     removal->removed = 0;
     self->remove_next_znodes(removal);
   };
-  std::make_shared<TopicListing>(session_, on_listed)
-      ->add(znodes::topic_path(removal->topic), TopicListing::Kind::topic);
+  list_topic_znodes(session_, removal->topic, on_listed);
 }
 
 void FencedWrites::remove_next_znodes(const std::shared_ptr<Removal>& removal) {
