@@ -420,7 +420,10 @@ MetadataRecovery::Ops MetadataRecovery::remove_earlier_topic(const Replacement& 
   const size_t partitions = replacement.earlier.partitions.size();
   const auto states = children_first.last(2 * partitions + 2).first(partitions);
   std::vector<ZkOp> ops;
-  if (!topic.exists || topic.stat.czxid != replacement.earlier_created) {
+  // A partition that was added meanwhile may have had a leader, so the topic is examined again.
+  const auto stored = znodes::parse_topic(replacement.topic.name, topic.data.value_or(""));
+  if (!stored || topic.stat.czxid != replacement.earlier_created ||
+      stored->partitions.size() != partitions) {
     LocalLogs::Logs& left = logs_.topics.emplace(replacement.topic, replacement.logs).first->second;
     left.partitions.insert(replacement.logs.partitions.begin(), replacement.logs.partitions.end());
     return ops;

@@ -290,6 +290,34 @@ TEST_F(LateNewerTopicTest, ItReplacesATopicThatHasHadNoLeader) {
   EXPECT_EQ(topic().id, kNewerId);
 }
 
+// The partition is added and gets a leader between any two steps of the recovery.
+TEST_F(LateNewerTopicTest, APartitionThatIsAddedMeanwhileIsNotRemoved) {
+  const FakeZookeeper::Backup before = zookeeper_.backup();
+  for (int steps = 0;; ++steps) {
+    SCOPED_TRACE(steps);
+    ManualLoop loop;
+    FakeZookeeper server(loop);
+    server.restore(before, FakeZookeeper::Zxids::continued);
+    FakeSession session(server, loop);
+    loop.run_ready();
+    MetadataRecovery recovery(
+        session, {"c1", BrokerId(2), {{{"orders", kNewerId}, {{kFirst}, created_ + 9}}}},
+        {.stamp = stamp_, .common_zxid = common_zxid_});
+    std::optional<Status> result;
+    recovery.run([&](const Status& status) { result = status; });
+    for (int i = 0; i < steps; ++i) ASSERT_TRUE(loop.run_one());
+    if (!server.has(state_path_)) break;  // The topic is removed.
+    znodes::Topic grown = topic();
+    grown.partitions[PartitionIndex(2)] = {BrokerId(1)};
+    server.put(znodes::topic_path("orders"), znodes::encode(grown));
+    server.put(znodes::partition_state_path("orders", PartitionIndex(2)),
+               znodes::encode(znodes::PartitionState{.leader = BrokerId(1), .isr = {BrokerId(1)}}));
+    loop.run_ready();
+    ASSERT_TRUE(result);
+    EXPECT_EQ(result->code(), ErrorCode::INCONSISTENT_TOPIC_ID);
+  }
+}
+
 TEST_F(LateNewerTopicTest, OnlyTheOperatorRemovesATopicThatHasHadALeader) {
   elect_second_partition();
   zookeeper_.put(znodes::removal_record_path(BrokerId(2), "orders"),
