@@ -545,6 +545,7 @@ TEST_F(AlertsTest, KafkaBrokerBusyWhenItsCpuIsSaturated) {
   std::vector<int> partitions;
   for (int partition = 0; partition < kPartitions; ++partition)
     if (leader_of(partition) == 3) partitions.push_back(partition);
+  ASSERT_FALSE(partitions.empty());
   // The idle share is a mean over a minute. A restart clears it, so that it falls within seconds.
   restart(3);
   std::atomic<bool> stop = false;

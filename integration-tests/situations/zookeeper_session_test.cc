@@ -155,7 +155,8 @@ TEST_F(ZookeeperSessionTest, EveryAddressIsTriedAgainAfterAnOutage) {
 }
 
 TEST_F(ZookeeperSessionTest, ASessionThatNobodyAnswersIsExpiredAndComesBackWithTheEnsemble) {
-  ZookeeperClient& zk = harness.connect(settings(harness.server().address(), 2000));
+  // The restarted server counts the timeout from before it serves, which takes seconds on a busy machine.
+  ZookeeperClient& zk = harness.connect(settings(harness.server().address(), 8000));
   RecordedEvents events;
   zk.add_listener(events);
   const int64_t id = zk.session_id();
