@@ -5,6 +5,7 @@
 
 #include "coord/controller/runner/testing/runner_harness.h"
 #include "coord/remote/layout.h"
+#include "protocol/base/testing/log_capture.h"
 
 namespace quokka::topic_removals_test {
 namespace {
@@ -86,6 +87,23 @@ TEST_P(BlockedRemoval, IsExplainedAndDoesNotDelayTheResponse) {
   EXPECT_EQ(response, ErrorCode::NONE);
 }
 
+TEST_P(BlockedRemoval, CountsAsIneligibleToDelete) {
+  size_t ineligible = 0;
+  nodes.at(1)->runner.counts(
+      [&](const ControllerCounts& counts) { ineligible = counts.topics_ineligible_to_delete; });
+  loop.run_ready();
+  EXPECT_EQ(ineligible, 1U);
+}
+
+TEST_P(BlockedRemoval, IsNotAuditedAsCompletedIfItIsWithdrawn) {
+  const LogCapture log;
+  loop.advance(Duration::seconds(6));
+  zookeeper.erase(kMark);
+  loop.advance(Duration::seconds(6));
+  EXPECT_TRUE(log.contains("Only its local logs were deleted"));
+  EXPECT_FALSE(log.contains("completed its deletion"));
+}
+
 TEST_P(BlockedRemoval, CanBeWithdrawnWithoutLosingRemoteRecords) {
   EXPECT_FALSE(is_recorded());
   zookeeper.erase(kMark);
@@ -156,6 +174,22 @@ TEST(TopicRemoval, ALostResponseIsSurvivedAndSparesASuccessor) {
     EXPECT_EQ(cluster.zookeeper.has(kNote + std::to_string(0)), is_last);
     EXPECT_EQ(cluster.is_visible(), is_last);
   }
+}
+
+// Without the check, the controller cannot tell whether the znodes belong to a successor.
+TEST(TopicRemoval, AnUnreadableMarkPostponesItAfterALostResponse) {
+  LargeTopic cluster;
+  cluster.zookeeper.put(std::string(remote_layout::kDeletedTopicsZnode), std::nullopt);
+  cluster.zookeeper.put(kMark, std::nullopt);
+  cluster.zookeeper.deny_reading(kMark, false);
+  while (cluster.zookeeper.has("/brokers/topics/t/partitions/0"))
+    ASSERT_TRUE(cluster.loop.run_one());
+  cluster.nodes.at(1)->session->lose_writes(1, false);
+  cluster.loop.advance(Duration::seconds(2));
+  EXPECT_EQ(cluster.blocking_znode(), kMark);
+  cluster.loop.advance(Duration::seconds(6));
+  EXPECT_FALSE(cluster.zookeeper.has(kTopic));
+  EXPECT_TRUE(cluster.is_recorded());
 }
 
 }  // namespace
