@@ -526,35 +526,38 @@ TEST_F(AlertsTest, KafkaTooManyOpenFilesWhenConnectionsLeak) {
 }
 
 // Produces text that takes the broker far longer to compress than the client to send.
-void produce_until(const std::atomic<bool>& stop, const std::string& bootstrap, int partition) {
+void produce_until(const std::atomic<bool>& stop, const std::string& bootstrap) {
   std::minstd_rand random;
   std::string value(100'000, ' ');
   for (char& c : value) c = static_cast<char>('a' + random() % 16);
   KafkaProducer producer(bootstrap, {{"acks", "1"}, {"batch.num.messages", "1"}});
   while (!stop) {
-    for (int i = 0; i < 3; ++i) producer.send("outage", partition, value);
+    for (int i = 0; i < 3; ++i) producer.send("outage", 0, value);
     producer.flush(kAlertTimeoutMs);
   }
 }
 
 TEST_F(AlertsTest, KafkaBrokerBusyWhenItsCpuIsSaturated) {
-  // Several producers keep both event loops busy. The loops share one CPU with each other and with
-  // other tests, so neither of them gets more than half of it.
-  constexpr int kPartitions = 18;
-  create_topic(kPartitions, 1, {{"compression.type", "zstd"}, {"compression.zstd.level", "19"}});
-  std::vector<int> partitions;
-  for (int partition = 0; partition < kPartitions; ++partition)
-    if (leader_of(partition) == 3) partitions.push_back(partition);
-  ASSERT_FALSE(partitions.empty());
+  // The compression counts for the event loop that has the producer's connection, and the metric is
+  // the mean of two loops. With this many connections, each loop gets its share of them.
+  constexpr int kProducers = 16;
+  znodes->write("/config/topics/outage", R"({"version":1,"config":{"compression.type":"zstd",)"
+                                         R"("compression.zstd.level":"19"}})");
+  znodes->write("/brokers/topics/outage", R"({"version":1,"partitions":{"0":[3]}})");
+  ASSERT_TRUE(eventually(client_timeout_ms,
+                         [] { return znodes->partition_state("outage", 0).has_value(); }));
   // The idle share is a mean over a minute. A restart clears it, so that it falls within seconds.
   restart(3);
   std::atomic<bool> stop = false;
   std::vector<std::future<void>> producers;
-  for (const int partition : partitions)
-    producers.push_back(std::async(std::launch::async, produce_until, std::cref(stop),
-                                   cluster->address(1), partition));
+  for (int i = 0; i < kProducers; ++i)
+    producers.push_back(
+        std::async(std::launch::async, produce_until, std::cref(stop), cluster->address(1)));
   EXPECT_NO_THROW(expect_alert("KafkaBrokerBusy",
                                instance(3) + R"( is near its capacity: .* idle for [\d.e-]+%)"));
+  const std::string idle =
+      R"(kafka_network_SocketServer_Value{name="NetworkProcessorAvgIdlePercent"})";
+  EXPECT_LT(cluster->metric(3, idle).value_or(1), 0.3);
   stop = true;
   for (std::future<void>& producer : producers) producer.get();
   restart(3);
