@@ -387,9 +387,8 @@ Problem explain(const PendingDeletion& facts) {
                     " blocks the removal of its znodes.";
     problem.advice =
         "Remove that znode if it is foreign, and otherwise its children, or correct its ACL and "
-        "its "
-        "parent's. Do not remove the topic's own znode, because its config and any remote objects "
-        "would then remain.";
+        "its parent's. Do not remove the topic's own znode, because its config and any remote "
+        "objects would then remain.";
   }
   if (problem.cause.empty()) {
     problem.severity = Severity::notice;

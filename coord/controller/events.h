@@ -314,7 +314,7 @@ struct StateOutcome {
   bool topic_gone = false;
 };
 
-// The writes of the last Effects were performed or have no target any more, except as stated here.
+// The writes of the last Effects have ended. Those not listed here succeeded or had no target.
 struct WritesFinished {
   // The results of Effects::state_writes, in the same order.
   std::vector<StateOutcome> outcomes;

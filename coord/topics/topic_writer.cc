@@ -95,7 +95,7 @@ class Creation : public std::enable_shared_from_this<Creation> {
     session_.get(std::string(remote_layout::kStoreZnode), Watch::no, on_read);
   }
 
-  // The record exists once a topic's znode is removed, so it is read after that znode.
+  // One transaction removes the topic's znode and creates this record, so the record is read last.
   void check_deletion_record() {
     const auto path = std::string(remote_layout::kDeletedTopicsZnode) + "/" + topic_.id.str();
     const auto on_read = [self = shared_from_this(), path](ZkOutcome outcome, const ZnodeStat&) {

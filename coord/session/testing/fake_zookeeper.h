@@ -53,8 +53,9 @@ class FakeZookeeper {
   void set_data_bytes_max(size_t bytes) { data_bytes_max_ = bytes; }
 
   // get() and get_children() of this path end in no_auth, as with an ACL that excludes the client. Newer servers deny exists() too.
+  // A check of the path in a transaction fails with no_auth as well.
   void deny_reading(const std::string& path, bool denies_exists) { denied_[path] = denies_exists; }
-  // Removing this path ends in no_auth, as with an ACL of its parent that excludes the client. A check does so after deny_reading().
+  // Removing this path fails with no_auth, as if the ACL of its parent excluded the client.
   void deny_removing(const std::string& path) { irremovable_.insert(path); }
 
   struct Backup;
