@@ -315,6 +315,7 @@ TEST_F(LateNewerTopicTest, APartitionThatIsAddedMeanwhileIsNotRemoved) {
     loop.run_ready();
     ASSERT_TRUE(result);
     EXPECT_EQ(result->code(), ErrorCode::INCONSISTENT_TOPIC_ID);
+    EXPECT_TRUE(server.has(znodes::partition_state_path("orders", PartitionIndex(2))));
   }
 }
 
