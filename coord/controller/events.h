@@ -314,7 +314,7 @@ struct StateOutcome {
   bool topic_gone = false;
 };
 
-// The writes of the last Effects have ended. Those not listed here succeeded or had no target.
+// The writes of the last Effects have ended. The core learns only the results that are listed here.
 struct WritesFinished {
   // The results of Effects::state_writes, in the same order.
   std::vector<StateOutcome> outcomes;

@@ -95,7 +95,8 @@ class Creation : public std::enable_shared_from_this<Creation> {
     session_.get(std::string(remote_layout::kStoreZnode), Watch::no, on_read);
   }
 
-  // One transaction removes the topic's znode and creates this record, so the record is read last.
+  // The transaction that removes the topic's znode creates this record. A read after that of the
+  // znode therefore finds the record of a finished deletion.
   void check_deletion_record() {
     const auto path = std::string(remote_layout::kDeletedTopicsZnode) + "/" + topic_.id.str();
     const auto on_read = [self = shared_from_this(), path](ZkOutcome outcome, const ZnodeStat&) {
