@@ -123,6 +123,14 @@ class AlertsTest : public PrometheusTest {
   static void create_topic(int partitions, int replicas, const ClientKeys& configs = {}) {
     KafkaAdmin(cluster->bootstrap()).create_topic_and_wait("outage", partitions, replicas, configs);
   }
+  // Creates the topic with a single partition, whose only replica is on `broker`.
+  static void create_topic_on(int broker, const znodes::ConfigMap& config) {
+    znodes->change_config("topics/outage", config);
+    znodes->write("/brokers/topics/outage",
+                  R"({"version":1,"partitions":{"0":[)" + std::to_string(broker) + "]}}");
+    ASSERT_TRUE(eventually(client_timeout_ms,
+                           [] { return znodes->partition_state("outage", 0).has_value(); }));
+  }
   static void produce_order() {
     KafkaProducer producer(cluster->bootstrap());
     producer.send("orders", 0, "value");
@@ -487,15 +495,13 @@ TEST_F(AlertsTest, KafkaLogDirectoryFillingWhenATopicGrowsNearTheReserve) {
 }
 
 TEST_F(AlertsTest, KafkaUncleanablePartitionsWhenASegmentIsDamaged) {
-  create_topic(3, 1, {{"segment.bytes", "1000"}});
-  int partition = 0;
-  while (leader_of(partition) != 2) ++partition;
+  create_topic_on(2, {{"segment.bytes", "1000"}});
   KafkaProducer producer(cluster->bootstrap());
   for (int i = 0; i < 3; ++i) {
-    producer.send("outage", {partition, -1, 0, "key", std::string(900, 'x'), {}});
+    producer.send("outage", {0, -1, 0, "key", std::string(900, 'x'), {}});
     producer.flush_all_delivered();
   }
-  const std::string log = cluster->data_directory(2) + "/outage-" + std::to_string(partition);
+  const std::string log = cluster->data_directory(2) + "/outage-0";
   ASSERT_TRUE(std::fstream(log + "/00000000000000000000.log").seekp(500).put('y'));
   znodes->change_config("topics/outage",
                         {{"cleanup.policy", "compact"}, {"min.cleanable.dirty.ratio", "0.01"}});
@@ -541,11 +547,7 @@ TEST_F(AlertsTest, KafkaBrokerBusyWhenItsCpuIsSaturated) {
   // The compression counts for the event loop that has the producer's connection, and the metric is
   // the mean of two loops. With this many connections, each loop gets its share of them.
   constexpr int kProducers = 16;
-  znodes->write("/config/topics/outage", R"({"version":1,"config":{"compression.type":"zstd",)"
-                                         R"("compression.zstd.level":"19"}})");
-  znodes->write("/brokers/topics/outage", R"({"version":1,"partitions":{"0":[3]}})");
-  ASSERT_TRUE(eventually(client_timeout_ms,
-                         [] { return znodes->partition_state("outage", 0).has_value(); }));
+  create_topic_on(3, {{"compression.type", "zstd"}, {"compression.zstd.level", "19"}});
   // The idle share is a mean over a minute. A restart clears it, so that it falls within seconds.
   restart(3);
   std::atomic<bool> stop = false;
@@ -557,7 +559,8 @@ TEST_F(AlertsTest, KafkaBrokerBusyWhenItsCpuIsSaturated) {
                                instance(3) + R"( is near its capacity: .* idle for [\d.e-]+%)"));
   const std::string idle =
       R"(kafka_network_SocketServer_Value{name="NetworkProcessorAvgIdlePercent"})";
-  if (HasFailure()) ADD_FAILURE() << idle << " is " << cluster->metric(3, idle).value_or(-1);
+  if (HasFailure())
+    ADD_FAILURE() << idle << " is " << testing::PrintToString(cluster->metric(3, idle));
   stop = true;
   for (std::future<void>& producer : producers) producer.get();
   restart(3);
