@@ -95,8 +95,8 @@ class Creation : public std::enable_shared_from_this<Creation> {
     session_.get(std::string(remote_layout::kStoreZnode), Watch::no, on_read);
   }
 
-  // The transaction that removes the topic's znode creates this record. A read after that of the
-  // znode therefore finds the record of a finished deletion.
+  // One transaction removes the topic's znode and creates the deletion record. This read must follow
+  // the read of the topic's znode, so that at least one of the two finds a topic that is being deleted.
   void check_deletion_record() {
     const auto path = std::string(remote_layout::kDeletedTopicsZnode) + "/" + topic_.id.str();
     const auto on_read = [self = shared_from_this(), path](ZkOutcome outcome, const ZnodeStat&) {
@@ -109,7 +109,6 @@ class Creation : public std::enable_shared_from_this<Creation> {
     session_.exists(path, Watch::no, on_read);
   }
 
-  // The settings and the topic are written together: if somebody else has created the topic meanwhile, its settings stay.
   // A replica that copies restored batches would take those of a new producer with the same id for
   // duplicates. The store id is random, so it selects a range that no former cluster has used, even
   // after several restores. The ids stay below 2^53, which JavaScript clients can represent.
@@ -146,6 +145,7 @@ class Creation : public std::enable_shared_from_this<Creation> {
     return znodes::encode(znode);
   }
 
+  // The settings and the topic are written together: if somebody else has created the topic meanwhile, its settings stay.
   // `has_config`: an earlier topic of the name has left its settings.
   void create(int32_t controller_version, bool has_config) {
     const std::string config_path = znodes::config_path(znodes::ConfigType::topics, topic_.name), config = znodes::encode_config(topic_.config);

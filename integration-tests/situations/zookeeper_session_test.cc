@@ -155,7 +155,7 @@ TEST_F(ZookeeperSessionTest, EveryAddressIsTriedAgainAfterAnOutage) {
 }
 
 TEST_F(ZookeeperSessionTest, ASessionThatNobodyAnswersIsExpiredAndComesBackWithTheEnsemble) {
-  // The restarted server counts the timeout from before it serves, which takes seconds on a busy machine.
+  // After the restart, the session timeout starts before the server accepts clients, which takes seconds on a busy machine.
   ZookeeperClient& zk = harness.connect(settings(harness.server().address(), 8000));
   RecordedEvents events;
   zk.add_listener(events);

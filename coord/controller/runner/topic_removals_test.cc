@@ -176,7 +176,8 @@ TEST(TopicRemoval, ALostResponseIsSurvivedAndSparesASuccessor) {
   }
 }
 
-// Without the check, the controller cannot tell whether the znodes belong to a successor.
+// Unless it can check the deletion mark, the controller cannot tell whether the znodes belong to a
+// new topic of the same name.
 TEST(TopicRemoval, AnUnreadableMarkPostponesItAfterALostResponse) {
   LargeTopic cluster;
   cluster.zookeeper.put(std::string(remote_layout::kDeletedTopicsZnode), std::nullopt);
